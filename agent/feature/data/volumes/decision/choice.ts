@@ -93,7 +93,7 @@ export function askText([place]: readonly Place[], pvc: string): string {
     image: name
       ? `if the PVC has no folder on ${node}, use it with skein volumes convert ${pvc} --class CLASS; otherwise ${orphan}`
       : `see skein volumes show ${pvc}`,
-    mirror: promote,
+    mirror: `${promote} --force`,
     copy: promote,
     orphan,
     diverged: `${clone} --diverged ${name} --node ${node}, or delete it with skein volumes purge ${pvc} --diverged ${name}`,

@@ -85,6 +85,20 @@ export function hasBetterPeer(
   return lossOf(state, peer)?.kind === 'nothing'
 }
 
+/**
+ * The peer whose consistent data an unchecked primary would overwrite. Even an outdated mirror is newer than a disk from before its
+ * fencing, and the unmounted images have no versions to compare.
+ */
+export function rivalPeer(
+  { mirror, confirmedEpoch = 0 }: VolumeState,
+  { uncheckedEpoch }: DiskState,
+  reports: readonly HolderReport[],
+): string | undefined {
+  const peer = reports.find(({ node }) => node === mirror?.peer)
+  if (uncheckedEpoch === undefined || confirmedEpoch > uncheckedEpoch || !peer) return undefined
+  return peer.capacityBytes > 0 && peer.mirror?.state !== 'resyncing' ? peer.node : undefined
+}
+
 /** Whether the primary serves data that no holder is ahead of. A handover may be flushed, now or soon, with what this node's disk has forgotten. */
 export function isPrimaryChecked(state: VolumeState, reports: readonly HolderReport[]): boolean {
   const report = reports.find(({ node }) => node === state.primary)

@@ -63,6 +63,8 @@ export interface BlockLayer {
   remove(): Promise<boolean>
   /** Called before `up` if this node alone has lost its log, so its disk may be an older copy. */
   distrust(): Promise<void>
+  /** From `distrust` until this node is promoted or resynchronized. */
+  readonly isDistrusted?: boolean
   /** Makes the next `promote` of a distrusted primary pass the volume to its peer. */
   giveWay(): Promise<void>
   /** Called first in every run, also after the loop device has grown. */

@@ -1,8 +1,8 @@
 /** A disk can go back in time, and so can the cluster. These steps keep a primary from serving older data than another holder has. */
 
 import { modeOf } from '../../../../../api/object/volume-kind.ts'
-import { askText, waitText } from '../decision/choice.ts'
-import { chooseAtStart, hasBetterPeer, isPrimaryChecked } from './decisions.ts'
+import { askText, type Choice, waitText } from '../decision/choice.ts'
+import { chooseAtStart, hasBetterPeer, isPrimaryChecked, rivalPeer } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 
 /** Throws while another holder has newer data, or may have. A mirror's image is not mounted yet, so it has no version. */
@@ -24,7 +24,11 @@ export async function checkStart(held: HeldState): Promise<void> {
     const version = isMirror ? undefined : await held.hooks?.find((hooks) => hooks.version)?.version?.()
     const isAwaited = (node: string) => silent.includes(node) && parts.isKnown(node)
     const evidence = { volume: name, state: status, reports, possibleHolders, isAwaited }
-    const choice = chooseAtStart(evidence, image.record, version)
+    const givesWay = isMirror && hasBetterPeer(status, image.record, reports)
+    const rival = isMirror && !givesWay && held.layer?.isDistrusted && rivalPeer(status, image.record, reports)
+    const choice: Choice = rival
+      ? { ask: [{ kind: 'mirror', node: rival, state: 'present' }] }
+      : chooseAtStart(evidence, image.record, version)
     held.isWaiting = !('use' in choice)
     const pvc = `${spec.claim.namespace}/${spec.claim.name}`
     if (!('use' in choice)) {
@@ -36,7 +40,7 @@ export async function checkStart(held: HeldState): Promise<void> {
       const keep = `skein volumes promote ${pvc} --to ${parts.nodeName} --force`
       throw new Error(`${reason}. To continue with the data on ${parts.nodeName} instead, run ${keep}`)
     }
-    if (isMirror && hasBetterPeer(status, image.record, reports)) await held.layer?.giveWay()
+    if (givesWay) await held.layer?.giveWay()
   }
   held.isWaiting = false
   await image.note({ uncheckedEpoch: undefined })

@@ -99,6 +99,10 @@ export class MirrorLayer implements BlockLayer {
     })
   }
 
+  get isDistrusted(): boolean {
+    return this.side.note.needsFullResync === true
+  }
+
   giveWay(): Promise<void> {
     const { side } = this
     return side.locked(async () => {

@@ -36,7 +36,7 @@ export function planText({ from, to, volumes, isAlone }: PromotionPlan): string 
     ].join('\n')
   const [{ pvc = '', loss = undefined } = {}] = volumes
   if (loss?.kind === 'other-holders')
-    return `${pvc} continues with the data on ${to}, which may be old.\nA node that has newer data keeps it as a diverged version.`
+    return `${pvc} continues with the data on ${to}, which may be old.\nA newer copy is kept as a diverged version, but a mirror may be overwritten.`
   if (loss?.kind === 'other-folder')
     return `${pvc} continues with the folder on ${to}, which lacks whatever is only on ${from}.\nNeither folder is changed.`
   const lines = [
