@@ -237,8 +237,12 @@ test('a deleted volume is awaited only by a Pending PVC of its former name', asy
   const claims = client.resource(persistentvolumeclaims, 'shop')
   const spec = { volumeName: 'old', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
   await claims.create({ metadata: { name: 'data' }, spec })
-  await until('the PVC waits', () => isAwaited('old', 'data'))
+  await until('the PVC waits', () => isAwaited('old', 'data') && !isAwaited('older', 'data'))
   expect([isAwaited('older', 'data'), isAwaited('old', 'other')]).toEqual([false, false])
   await claims.patch('data', { status: { phase: 'Bound' } }, { type: 'merge' }, 'status')
   await until('the PVC no longer waits', () => !isAwaited('old', 'data'))
+  await volumes.stop()
+  start()
+  expect(isAwaited('older', 'data')).toBe(true)
+  await until('the PVCs are known again', () => !isAwaited('older', 'data'))
 })

@@ -59,7 +59,9 @@ export class LocalVolumes {
   /** Whether the successor of a deleted volume's PVC waits for it. The volume may also be a replicated one. */
   isAwaited({ id, claim }: DeletedVolume): boolean {
     const [provisioner] = this.#provisioners.values()
-    const successor = claim && provisioner?.claims.get(`${claim.namespace}/${claim.name}`)
+    // A node that boots with a full disk does not know its PVCs yet.
+    if (!provisioner?.isSynced) return true
+    const successor = claim && provisioner.claims.get(`${claim.namespace}/${claim.name}`)
     return successor?.spec?.volumeName === id && successor.status?.phase === 'Pending'
   }
 

@@ -117,7 +117,7 @@ export class LocalPathProvisioner {
   readonly claims: Informer<PersistentVolumeClaim>
   readonly #volumes: Informer<PersistentVolume>
   readonly #queue: WorkQueue
-  #isSynced = false
+  isSynced = false
 
   constructor(
     client: Client,
@@ -144,7 +144,7 @@ export class LocalPathProvisioner {
     this.#volumes.addHandler({ added: volume, updated: (_, object) => volume(object) })
     Promise.all([this.claims.synced(), this.#volumes.synced()]).then(
       () => {
-        this.#isSynced = true
+        this.isSynced = true
       },
       // Stopped before that.
       () => {},
@@ -153,7 +153,7 @@ export class LocalPathProvisioner {
 
   /** The folders on the disk, and those that should be there. Empty until the PVs are known. */
   folders(): VolumeFolder[] {
-    if (!this.#isSynced) return []
+    if (!this.isSynced) return []
     const volumes = this.#volumes.list()
     // After a restore of the cluster, a PV may name the node that the volume had before a move.
     const elsewhere = new Set(

@@ -3,7 +3,8 @@ import { type ReplicatedVolume, trashAgeSeconds } from '../../../../../api/objec
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import type { EarlyPurges } from '../../../../worker/disk-space/early-purges.ts'
 import type { Removable } from '../../../../worker/disk-space/owner.ts'
-import type { Amount, DeletedVolume } from '../../../../worker/disk-space/policy.ts'
+import { type Amount, type DeletedVolume, recentMs } from '../../../../worker/disk-space/policy.ts'
+import { trustsPeer } from '../decision/mode.ts'
 import { succeeds } from '../image/program.ts'
 import type { HeldState } from './held-state.ts'
 import { isWronglyTrashed, timelineNote } from './restored-cluster.ts'
@@ -23,8 +24,28 @@ function isSpare(held: HeldState, { status }: ReplicatedVolume = held.volume): b
 /** An image below DRBD stays as it is, because its blocks must remain the same as its peer's. */
 export function belongsOnShelf(held: HeldState): boolean {
   const { record, role, volume, stored } = held
-  const isPlain = !record?.isLayered && !volume.status.mirror
+  const isPlain = !record?.isLayered && (!volume.status.mirror || (role === 'primary' && !trustsPeer(volume.status)))
   return isPlain && role !== 'orphan' && volume === stored && isSpare(held)
+}
+
+/** A mirror lasts through the first day, so that an undo returns a volume that can fail over at once. */
+export function isMirrorExpired(held: HeldState): boolean {
+  const isOld = trashAgeSeconds(held.volume.status) * 1000 >= recentMs
+  return isOld && held.record?.isLayered === true && held.isPrimary && isSpare(held)
+}
+
+/** Makes the primary's image a plain one, which the next run shelves. The mirror needs a full resync if the volume returns. */
+export async function endMirror(held: HeldState): Promise<void> {
+  await stopWriting(held)
+  await held.layer?.remove()
+  held.wake()
+}
+
+/** The hooks keep running meanwhile, because only they can thaw a mirror that loses its peer. */
+async function stopWriting(held: HeldState): Promise<void> {
+  const wasMounted = held.image.isMounted
+  await held.unmount()
+  if (wasMounted) await held.layer?.demote()
 }
 
 /** Stops all work on the image, and gives up its mount and its unused space. */
@@ -83,6 +104,14 @@ export function trashedImages(all: Iterable<HeldState>, earlyPurges: Pick<EarlyP
   })
 }
 
+/** The volume stays in the trash while another node has an image of it, or may have one. */
+async function hasLastImage(held: HeldState): Promise<boolean> {
+  if (held.role === 'orphan' || held.volume.status.purged) return false
+  const { reports, silent } = await held.hearOthers([])
+  const mayHaveImage = reports.some(({ capacityBytes, error }) => capacityBytes > 0 || error !== undefined)
+  return !mayHaveImage && !silent.some((node) => held.parts.isKnown(node))
+}
+
 async function purge(
   held: HeldState,
   deleted: DeletedVolume,
@@ -90,11 +119,12 @@ async function purge(
 ): Promise<boolean> {
   // Without quorum, this rejects before the purge is announced.
   if (held.role === 'primary') await held.update(() => undefined)
+  const isLast = await hasLastImage(held)
   if (!isSpare(held)) return false
   const remove = async (): Promise<void> => {
     // Through the cluster, so that either this or a concurrent undelete fails.
-    if (held.role === 'primary')
-      await held.update((state, volume) => (isSpare(held, volume) ? { ...state, purged: true } : undefined))
+    if (isLast) await held.update((state, volume) => (isSpare(held, volume) ? { ...state, purged: true } : undefined))
+    if (!held.volume.status.purged && isSpare(held)) await stopWriting(held)
     if (isSpare(held)) await held.giveUp('remove')
   }
   await (held.volume.status.purged ? remove() : earlyPurges.during(deleted, remove))

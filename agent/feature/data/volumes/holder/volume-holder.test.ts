@@ -120,8 +120,27 @@ test('disk pressure purges only a volume that the cluster still has in the trash
   scene.hasQuorum = false
   expect(String(await failureOf(drop()))).toContain('no quorum')
   scene.hasQuorum = true
+  scene.others.b = { capacityBytes: 0 }
   expect([await drop(), scene.state.purged, scene.images.list()]).toEqual([true, true, []])
   expect(scene.earlyPurges).toEqual(['v'])
+})
+
+test.each([
+  ['has a copy', { b: { newest } }],
+  ['does not respond', {}],
+])("a primary's full disk leaves the volume in the trash if another node %s", async (_, others) => {
+  await runWith({ populated: false })
+  scene.others = others
+  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
+  expect([await scene.giveWay(), scene.state.purged]).toEqual([true, undefined])
+  expect([(await runWith({}))?.missing, scene.images.list()]).toEqual([true, []])
+})
+
+test('the last copy that gives way purges the volume', async () => {
+  await runWith({ primary: 'b', copies: ['a'] })
+  scene.others.b = { capacityBytes: 0 }
+  await runWith({ ...scene.state, trashedAt: '2030-01-01T00:00:00Z' })
+  expect([await scene.giveWay(), scene.state.purged]).toEqual([true, true])
 })
 
 test('a volume in the trash keeps only its data, and returns whole once it has its reservation', async () => {

@@ -4,7 +4,7 @@ import { newestOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import { mountRefusal, withDiskEpoch } from './decisions.ts'
-import { belongsOnShelf, shelve } from './disk-pressure.ts'
+import { belongsOnShelf, endMirror, isMirrorExpired, shelve } from './disk-pressure.ts'
 import { allocate, applySize, reserve } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
@@ -111,7 +111,9 @@ export class VolumeHolder extends HeldState {
       const staysShelved = this.record?.isShelved && belongsOnShelf(this)
       if (!staysShelved) await this.#steps(attempt)
       // Only after a run in which the steps have seen this state, and have succeeded.
-      if (errors.length === 0 && this.stored === stored && belongsOnShelf(this)) await attempt(() => shelve(this))
+      const isSettled = errors.length === 0 && this.stored === stored
+      if (isSettled && belongsOnShelf(this)) await attempt(() => shelve(this))
+      else if (isSettled && isMirrorExpired(this)) await attempt(() => endMirror(this))
     } else if (this.record || this.parts.images.unreadable.has(this.name))
       await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
     this.reports.expire()

@@ -6,6 +6,7 @@ import { type Logger, silentLogger } from '../../../../../../mesh/logger/logger.
 import { runDiskProgram } from '../../../../../../mesh/program/program.ts'
 import { drbdProgramsIn } from '../../../../../payload/drbd-programs.ts'
 import type { VolumeUser } from '../../../../../worker/volume-users.ts'
+import { trashedImages } from '../../holder/disk-pressure.ts'
 import { NodeHolders } from '../../holder/node-holders.ts'
 import type { HolderReport } from '../../holder/report.ts'
 import type { ImageStore } from '../../image/image.ts'
@@ -72,6 +73,12 @@ export class SceneNode {
 
   async report(): Promise<HolderReport | undefined> {
     return (await this.#holders?.reports('v'))?.[0]
+  }
+
+  /** Removes the image of a deleted volume, as a full disk does. */
+  async giveWay(): Promise<void> {
+    const [image] = trashedImages(this.#holders!.holders.values(), { during: (_, purge) => purge() })
+    await image!.remove({ bytes: Infinity, inodes: 0 })
   }
 
   async install(): Promise<void> {

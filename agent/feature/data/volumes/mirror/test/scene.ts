@@ -54,9 +54,9 @@ export class MirrorScene {
   }
 
   /** As the controller does when the primary is dead. */
-  async failOver(): Promise<void> {
+  async failOver(isForced = false): Promise<void> {
     await this.until('the peer reports', async () => (await this.peer.report())?.mirror !== undefined)
-    const result = promote(this.state, 'mirrored', (await this.peer.report())!)
+    const result = promote(this.state, 'mirrored', (await this.peer.report())!, isForced)
     assert('state' in result, JSON.stringify(result))
     this.store({ status: result.state })
   }
