@@ -111,6 +111,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/site-stack-stopped', 'Namespace', 'When its SiteStack stopped the site.'],
     ['skein.local/finished-jobs', 'Namespace', "Digests of its SiteStack's last 200 finished Jobs, which do not run again."],
     ['skein.local/known-pvcs', 'Namespace', 'The PVCs that its SiteStack must not create again. Remove the annotation to allow empty PVCs in place of deleted ones.'],
+    ['skein.local/awaits-orphan', 'PersistentVolumeClaim', 'It [waits for data](history.md#re-created-pvcs) from before a restore of the cluster. The value names the folder or image, and its node.'],
     ['skein.local/awaits-undo', 'PersistentVolumeClaim', 'It was created again, and [waits for its earlier data](history.md#re-created-pvcs). The value is the revision to undo.'],
     ['skein.local/former-addresses', 'Service', 'The pool addresses that an undo returns to it. It is removed after the next allocation.'],
     ['skein.local/installed', 'ConfigMap `skein-cluster-objects`', "The digest of its SiteStack's cluster-scoped objects, once they are installed."],

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
-import { append } from './appending-pod.ts'
-import { create, sizedClaim, volumesOf } from './copied-volumes.ts'
+import { append, appendingPod } from './appending-pod.ts'
+import { create, logged, sizedClaim, volumesOf } from './copied-volumes.ts'
 
 let cluster: SiteCluster
 afterAll(() => cluster?.close(), 300_000)
@@ -32,6 +32,8 @@ test('later writes, snapshots and volumes survive the restore', async () => {
     spec: { source: { persistentVolumeClaimName: 'data' } },
   })
   await append('x', 'later', n1)
+  await create(n1, sizedClaim('folder', '32Mi', 'local-path'))
+  await append('f', 'folder', n2)
   await until('the snapshot is taken', async () => Boolean((await volumeOf('data')).status.snapshots?.[0]?.takenAt))
   const orphan = (await volumeOf('later')).metadata!.name!
 
@@ -47,6 +49,21 @@ test('later writes, snapshots and volumes survive the restore', async () => {
 
   expect(await append('c', 'data', n1)).toBe('a b c')
   await until('status warns', async () => JSON.stringify(await n1.status()).includes('volume-snapshot-orphaned'))
-  await n1.ask('volumes', 'clone', 'default/later', '--from-orphan', orphan, '--to', 'later')
-  expect(await append('y', 'later', n1)).toBe('x y')
+
+  // The manifests are applied again.
+  await create(n1, sizedClaim('later', '32Mi'), sizedClaim('folder', '32Mi', 'local-path'))
+  const later = append('y', 'later', n1)
+  await create(n1, appendingPod('g', 'folder', n2))
+  const remedy = async (pattern: RegExp): Promise<string[]> => {
+    const find = async () => pattern.exec(JSON.stringify(await n1.status()))?.[1]
+    await until('the PVC waits', async () => (await find()) !== undefined)
+    return (await find())!.split(' ')
+  }
+  const clone = await remedy(/back with skein (volumes clone [^,]+),/)
+  expect(clone).toContain(orphan)
+  await n1.ask(...clone)
+  expect(await later).toBe('x y')
+  const manifest = await n1.ask(...(await remedy(/back with skein (volumes manifest [^|]+) \|/)))
+  await expect(n1.kubectl(['create', '-f', '-'], { stdin: manifest })).rejects.toThrow('already exists')
+  expect((await logged(n2, 'g', /names: (.*)/))[1]).toBe('f g')
 }, 1_200_000)

@@ -1,19 +1,18 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import { persistentvolumeclaims } from '../../../../api/schema/generated/resources.ts'
 import type { SiteHints } from '../../../../api/server/request/server-context.ts'
+import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { Started } from '../../../framework/feature.ts'
-import type { ClusterVolumes } from '../volumes/index.ts'
+import type { ClusterVolumes, HolderReports } from '../volumes/index.ts'
 import { undeleteWith } from '../volumes/light-index.ts'
 import { historyAdmin, reversalAdmin } from './admin.ts'
 import { serveHistory } from './api/group.ts'
 import type { HistorySources, OwnNode } from './model/query-context.ts'
-import { awaitedUndo } from './model/reconcilers.ts'
 import { recreatedClaimGuard } from './recreated/admission.ts'
+import { earlierDataWarnings } from './recreated/health.ts'
 import { pruningRisks } from './recreated/risks.ts'
-import { claimAwaitsUndo } from './recreated/warnings.ts'
 import { keptHistory } from './retention-status.ts'
 
 interface Needs extends Pick<HistorySources, 'findEvidence'>, Pick<OwnNode, 'siteLogs'> {
@@ -24,9 +23,18 @@ interface Needs extends Pick<HistorySources, 'findEvidence'>, Pick<OwnNode, 'sit
   cluster: OpenCluster
   localApi: LocalApi
   clusterVolumes: ClusterVolumes
+  holderReports: HolderReports
+  keyring: Keyring
 }
 
-function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes, findEvidence }: Needs): HistorySources {
+function sourcesOf({
+  cluster: { store, apiStore },
+  localApi,
+  clusterVolumes,
+  holderReports,
+  keyring,
+  findEvidence,
+}: Needs): HistorySources {
   const undeleteReplicated = undeleteWith(localApi.client('system:skein:volumes'))
   return {
     store,
@@ -34,6 +42,8 @@ function sourcesOf({ cluster: { store, apiStore }, localApi, clusterVolumes, fin
     registry: localApi.registry,
     clusterVolumes,
     undeleteReplicated,
+    holderReports,
+    wasRestored: () => keyring.operations.generation > 1,
     findEvidence,
   }
 }
@@ -55,17 +65,11 @@ export async function start(node: Needs): Promise<Started> {
   const kept = keptHistory(() => store.kept())
   return {
     admin: historyAdmin({ store, decrypt, registry, findEvidence, node: own }),
-    warnings: () =>
-      registry
-        .view()
-        .list(persistentvolumeclaims)
-        .flatMap((claim) => {
-          const revision = awaitedUndo(claim)
-          return revision === undefined
-            ? []
-            : claimAwaitsUndo(claim.metadata.namespace!, claim.metadata.name!, revision)
-        }),
-    risks: () => pruningRisks(registry.view()),
+    warnings: () => earlierDataWarnings(sources),
+    async risks() {
+      const { emptyStartRisks } = await import('./recreated/empty-start.ts')
+      return { risks: [...pruningRisks(registry.view()).risks, ...(await emptyStartRisks(sources))] }
+    },
     status: async () => ({ history: await kept() }),
   }
 }

@@ -1,3 +1,5 @@
 /** What other features need of volumes even in a cluster that has none. */
+
 export { undeleteWith } from './control/undelete.ts'
 export { isPrunedByDefault } from './flux-pruning.ts'
+export { awaitedOrphan, awaitsOrphanAnnotation, type Orphan } from './shared/awaited-orphan.ts'

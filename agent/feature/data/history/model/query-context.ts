@@ -6,7 +6,7 @@ import type { AdminRegistry } from '../../../../framework/admin-rpc.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { FindEvidence } from '../../../operations/evidence/index.ts'
-import type { ClusterVolumes, Undelete } from '../../volumes/index.ts'
+import type { ClusterVolumes, HolderReports, Undelete } from '../../volumes/index.ts'
 import type { Permissions } from './permissions.ts'
 
 /** What `skein why` needs of the running node. */
@@ -29,6 +29,10 @@ export interface HistorySources {
   clusterVolumes?: Pick<ClusterVolumes, 'list' | 'undelete'>
   /** The same for `copied` and `mirrored` volumes. */
   undeleteReplicated?: Undelete
+  /** Finds orphaned images. */
+  holderReports?: HolderReports
+  /** Whether the cluster was ever restored or recovered, and so may have forgotten PVCs. */
+  wasRestored?(): boolean
   findEvidence?: FindEvidence
   node?: OwnNode
 }

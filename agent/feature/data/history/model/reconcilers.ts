@@ -17,6 +17,10 @@ export function isReconciled(object: KubernetesObject | undefined): boolean {
   return reconcilerLabels.some((name) => name in labels) || 'argocd.argoproj.io/tracking-id' in annotations
 }
 
+/** The Helm release that has installed the object. */
+export const releaseOf = (object: KubernetesObject | undefined): string | undefined =>
+  object?.metadata?.annotations?.['meta.helm.sh/release-name']
+
 /** The key of the SiteStack, HelmRelease or Kustomization that declares the object. Argo CD's marks do not say where their Application is. */
 export function declarationOf({ metadata }: KubernetesObject): string | undefined {
   const labels = metadata?.labels ?? {}

@@ -1,10 +1,25 @@
+import { provisionsFolders } from '../../../../../api/object/local-path.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
+import { classChosenAnnotation } from '../../../../../api/object/site.ts'
+import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { namespaces, persistentvolumes, statefulsets } from '../../../../../api/schema/generated/resources.ts'
+import {
+  namespaces,
+  persistentvolumes,
+  statefulsets,
+  storageclasses,
+} from '../../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
+import {
+  localPathProvisioner,
+  provisionerAnnotation,
+  selectedNodeAnnotation,
+} from '../../../../control/object/volume-match.ts'
 import type { HistorySources } from '../model/query-context.ts'
-import { awaitsUndoAnnotation, isReconciled } from '../model/reconcilers.ts'
+import { awaitsUndoAnnotation, isReconciled, releaseOf } from '../model/reconcilers.ts'
+
+const isController = ({ context }: AdmissionRequest): boolean => context.user.name.startsWith('system:serviceaccount:')
 
 /** The PVC says where its data comes from, or is meant to be empty each time. */
 function hasOwnPlan({ metadata, spec = {} }: ApiObject): boolean {
@@ -24,7 +39,8 @@ function isTemplateOf({ metadata, spec }: StatefulSet, claim: string): boolean {
 function reconciledObjects({ object, view, namespace }: AdmissionRequest): ApiObject[] {
   const name = object!.metadata.name ?? ''
   const sets = view.list(statefulsets, namespace).filter((set) => isTemplateOf(set as unknown as StatefulSet, name))
-  return [object, ...sets, view.get(namespaces, '', namespace)?.object].filter(isReconciled) as ApiObject[]
+  const all = [object, ...sets, view.get(namespaces, '', namespace)?.object]
+  return all.filter((one) => isReconciled(one) || releaseOf(one)) as ApiObject[]
 }
 
 function hasRetainedVolume({ object, view, namespace }: AdmissionRequest): boolean {
@@ -35,27 +51,61 @@ function hasRetainedVolume({ object, view, namespace }: AdmissionRequest): boole
   })
 }
 
+/** The first PVC of each template stands for the others. */
+function firstClaimsOf({ metadata, spec }: StatefulSet): string[] {
+  const templates = spec?.volumeClaimTemplates ?? []
+  return templates.map((one) => `${one.metadata?.name}-${metadata?.name}-${spec?.ordinals?.start ?? 0}`)
+}
+
+/** The node that the scheduler is choosing for a volume of Skein's own provisioners. */
+function newlySelectedNode({ object, current, view }: AdmissionRequest): string | undefined {
+  const selected = object!.metadata.annotations?.[selectedNodeAnnotation]
+  if (selected === current?.metadata.annotations?.[selectedNodeAnnotation]) return undefined
+  const provisioner = String(view.get(storageclasses, '', String(object!.spec?.storageClassName))?.object.provisioner)
+  return provisionsFolders(provisioner) || provisioner === volumeDriver ? selected : undefined
+}
+
 /** Makes a re-created PVC wait for its former volume instead of getting an empty one. See DESIGN.md. */
 export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
   async function hold(request: AdmissionRequest, claim: ApiObject, reconciled: ApiObject[]): Promise<void> {
     const former = await (await import('./former-data.ts')).findFormerData(sources, request, reconciled)
     if (!former) return
-    const { volume, revision } = former
+    const { volume, revision, folderNode } = former
     // The default class would be local-path even in a protected namespace, because the PVC names a volume.
     const storageClassName = claim.spec?.storageClassName ?? former.storageClassName
     claim.spec = { ...claim.spec, volumeName: volume, storageClassName }
-    claim.metadata.annotations = { ...claim.metadata.annotations, [awaitsUndoAnnotation]: String(revision) }
+    claim.metadata.annotations = {
+      ...claim.metadata.annotations,
+      // An edge node sees only the PVCs that name it, and must know what to spare on a full disk.
+      ...(folderNode && { [selectedNodeAnnotation]: folderNode, [provisionerAnnotation]: localPathProvisioner }),
+      [awaitsUndoAnnotation]: String(revision),
+    }
     request.context.warn(`the PVC waits for its earlier data: run skein undo ${revision}, or delete it to start empty`)
+  }
+  async function createClaim(request: AdmissionRequest, claim: ApiObject): Promise<void> {
+    if (claim.metadata.annotations?.[classChosenAnnotation])
+      await (await import('./empty-start.ts')).unmarkConverted(sources, request)
+    if (!isController(request)) return warn(request, [claim.metadata.name ?? ''])
+    const reconciled = reconciledObjects(request)
+    if (reconciled.length > 0 || hasRetainedVolume(request)) return hold(request, claim, reconciled)
+  }
+  async function warn(request: AdmissionRequest, claims: string[]): Promise<void> {
+    if (claims.length > 0) await (await import('./empty-start.ts')).warnOfEarlierData(sources, request, claims)
+  }
+  async function schedule(request: AdmissionRequest): Promise<void> {
+    const node = newlySelectedNode(request)
+    if (node) await (await import('./forgotten-data.ts')).holdForOrphan(sources, request, node)
   }
   return {
     name: 'RecreatedPersistentVolumeClaim',
     mutate(request) {
-      const { operation, definition, object, context } = request
-      if (operation !== 'CREATE' || definition.resource !== 'persistentvolumeclaims' || definition.group !== '') return
-      if (!object || hasOwnPlan(object)) return
-      if (context.isStaged || !context.user.name.startsWith('system:serviceaccount:')) return
-      const reconciled = reconciledObjects(request)
-      if (reconciled.length > 0 || hasRetainedVolume(request)) return hold(request, object, reconciled)
+      const { operation, definition, subresource, object, context } = request
+      if (!object || context.isStaged || subresource !== '') return
+      if (definition.resource === 'statefulsets' && definition.group === 'apps' && operation === 'CREATE')
+        return isController(request) ? undefined : warn(request, firstClaimsOf(object as unknown as StatefulSet))
+      if (definition.resource !== 'persistentvolumeclaims' || definition.group !== '' || hasOwnPlan(object)) return
+      if (operation === 'CREATE') return createClaim(request, object)
+      if (sources.wasRestored?.()) return schedule(request)
     },
   }
 }

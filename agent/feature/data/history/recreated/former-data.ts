@@ -8,10 +8,11 @@ import type { TransactionHistory } from '../../../../../mesh/store/replicated/tr
 import type { Revision } from '../../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../../mesh/store/view/rows.ts'
 import { bindCompletedAnnotation, isLocalPath } from '../../../../control/object/volume-match.ts'
+import { type HelmChart, helmCharts } from '../../../applications/helm/index.ts'
 import { lastNodeOf } from '../model/folder-node.ts'
 import { isReversal } from '../model/origins.ts'
 import type { HistorySources } from '../model/query-context.ts'
-import { awaitedUndo, declarationOf, isReconciled } from '../model/reconcilers.ts'
+import { awaitedUndo, declarationOf, isReconciled, releaseOf } from '../model/reconcilers.ts'
 import { keyOf, living, parsedObject, presentObject, volumeResource } from '../model/stored-object.ts'
 import { mayBeFolder } from '../reversal/trashed-volumes.ts'
 
@@ -27,13 +28,13 @@ interface Deletion {
 /**
  * The volume of the deleted PVC of this name, and the revision to undo. Undefined if the new PVC may start empty.
  *
- * @param reconciled those of the PVC, its StatefulSet and its namespace that have a reconciler's mark
+ * @param reconciled those of the PVC, its StatefulSet and its namespace that have a reconciler's or Helm's mark
  */
 export async function findFormerData(
   sources: HistorySources,
   request: AdmissionRequest,
   reconciled: readonly ApiObject[],
-): Promise<{ volume: string; revision: Revision; storageClassName?: string } | undefined> {
+): Promise<{ volume: string; revision: Revision; storageClassName?: string; folderNode?: string } | undefined> {
   const { store, registry } = sources
   const key = keyOf('persistentvolumeclaims', request.namespace, request.object!.metadata.name ?? '')
   if (presentObject(registry, key)) return undefined
@@ -51,27 +52,53 @@ export async function findFormerData(
     const exists = isWanted && (await mayStillExist(sources, deletion.object, volume))
     return exists ? { volume, revision: deletion.place.revision, storageClassName } : undefined
   }
-  const declarations = reconciled.map(declarationOf)
+  const declarations = reconciled.flatMap((one) => (isReconciled(one) ? [declarationOf(one)] : chartsOf(request, one)))
   const areNew = await Promise.all(declarations.map((one) => one && isAppliedAgain(sources, past, one, revision)))
   if (areNew.every(Boolean) || !(await mayStillExist(sources, deletion.object, volume))) return undefined
-  return { volume, revision: awaited ?? revision, storageClassName }
+  const folderNode = await folderNodeOf(sources, deletion.object)
+  return { volume, revision: awaited ?? revision, storageClassName, folderNode }
+}
+
+/** The node that last had the volume of a deleted PVC. Undefined unless that volume is a folder. */
+export async function folderNodeOf(
+  { store, registry, decrypt }: HistorySources,
+  claim: ApiObject,
+): Promise<string | undefined> {
+  const isReplicated = presentObject(registry, keyOf(volumeResource, '', String(claim.spec?.volumeName)))
+  if (isReplicated || !mayBeFolder(claim)) return undefined
+  return lastNodeOf(store.past.decryptedBy(decrypt), store.revision, claim)
+}
+
+/** The keys of the HelmCharts that install the object's release. A chart's objects have no mark of their HelmChart. */
+function chartsOf({ view, namespace }: AdmissionRequest, object: ApiObject): string[] {
+  return (view.list(helmCharts) as unknown as HelmChart[])
+    .filter(
+      ({ metadata, spec }) =>
+        metadata.name === releaseOf(object) && (spec?.targetNamespace || metadata.namespace) === namespace,
+    )
+    .map(({ metadata }) => keyOf(`${helmCharts.resource}.${helmCharts.group}`, metadata.namespace!, metadata.name!))
 }
 
 async function objectAt(past: TransactionHistory, key: string, revision: Revision): Promise<ApiObject | undefined> {
   return parsedObject((await past.valuesAt([key], revision))[0]?.value)
 }
 
-/** For an object that is absent or Terminating just before this revision. */
-async function lastDeletion(past: TransactionHistory, key: string, before: Revision): Promise<Deletion | undefined> {
+/** For an object that is absent or Terminating just before this revision, or that is its successor with this UID. */
+export async function lastDeletion(
+  past: TransactionHistory,
+  key: string,
+  before: Revision,
+  successorUid?: string,
+): Promise<Deletion | undefined> {
   for (const place of await past.before(before, maxTerminatingWrites, [{ from: key, to: key }])) {
     const object = living(await objectAt(past, key, place.revision - 1))
-    if (object) return { place, object }
+    if (object && object.metadata.uid !== successorUid) return { place, object }
   }
   return undefined
 }
 
 /** The revision at which the PVC's namespace was deleted, or its reconciler pruned it. Undefined if somebody chose the PVC. */
-async function indirectDeletion(
+export async function indirectDeletion(
   past: TransactionHistory,
   { place }: Deletion,
   { namespace, object, context }: AdmissionRequest,
@@ -121,7 +148,7 @@ async function isAppliedAgain(
   return creation !== undefined && !isReversal(creation)
 }
 
-async function mayStillExist(
+export async function mayStillExist(
   { registry, clusterVolumes, store, decrypt }: HistorySources,
   claim: ApiObject,
   name: string,

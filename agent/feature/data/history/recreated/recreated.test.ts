@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
+import { NodeGraph } from '../../../../../api/auth/node/node-graph.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
@@ -11,6 +12,8 @@ import {
   services,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
+import { messageOf } from '../../../../../test/lab/failure.ts'
+import { helmCharts } from '../../../applications/helm/index.ts'
 import { admissionPlugins } from '../../volumes/flux-pruning.ts'
 import { awaitedUndo } from '../model/reconcilers.ts'
 import { claim, claimSpec, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
@@ -89,6 +92,9 @@ test('on an edge node, a volume that has come back from the trash comes back a s
   t.isEdge = true
   const [volume, first] = await installAndDelete()
   await reinstall()
+  // An edge node spares the volume only if it may read the PVC.
+  const graph = new NodeGraph(t.cluster.api.registry.view(), 'node-0')
+  expect(graph.storesClaim(namespace, name)).toBe(true)
   await t.reverse({ revision: first })
   const revision = await t.delete(namespaces, namespace)
   await reinstall()
@@ -198,6 +204,36 @@ test.each([
   }
   await reinstall(undefined, { labels: { 'skein.local/site-stack': 'pos' } })
   expect(await phase()).toBe(expected)
+})
+
+test.each([
+  ['stays', 'Pending'],
+  ['is applied again', 'Bound'],
+  ['is deleted, and a script runs Helm', 'Bound'],
+])('if the HelmChart of a deleted namespace %s, its PVC is %s', async (what, expected) => {
+  const { group, resource, kind } = helmCharts
+  const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }]
+  await t.create(customresourcedefinitions, {
+    metadata: { name: `${resource}.${group}` },
+    spec: { group, scope: 'Namespaced', names: { plural: resource, kind }, versions },
+  })
+  const charts = t.cluster.client.resource(helmCharts, 'kube-system')
+  const chart = { apiVersion: `${group}/v1`, kind, metadata: { name: 'db' }, spec: { targetNamespace: namespace } }
+  await charts.create(chart as never)
+  await apply(statefulsets, statefulSet({ replicas: 1 }))
+  const [volume, revision] = [await t.volumeOf(name), await t.delete(namespaces, namespace)]
+  if (what !== 'stays') await charts.delete('db')
+  if (what === 'is applied again') await charts.create(chart as never)
+  await apply(namespaces, { metadata: { name: namespace } })
+  const annotations = { 'meta.helm.sh/release-name': 'db' }
+  await apply(statefulsets, { ...statefulSet({ replicas: 1 }), metadata: { name: 'db', annotations } })
+  expect(await phase()).toBe(expected)
+  if (expected === 'Bound') expect(await messageOf(t.reverse({ revision }))).toContain(`${volume} is in the trash`)
+  else {
+    await t.reverse({ revision })
+    expect([await phase(), t.data()]).toEqual(['Bound', [volume]])
+  }
 })
 
 test("the data returns with its chart's password and its pool address, but without Helm's old records", async () => {

@@ -15,6 +15,19 @@ export const fluxPrunesData = defineRisk(
   }),
 )
 
+export const earlierDataKept = defineRisk(
+  {
+    code: 'pvc-earlier-data-kept',
+    isForTenants: true,
+    summary: 'A PVC was deleted and created again with another volume. Its earlier data still exists.',
+    remedy: 'Get the earlier data back before it leaves the trash. If you do not need it, purge it.',
+  },
+  (namespace: string, name: string, advice: string) => ({
+    object: `${namespace}/${name}`,
+    text: `the PVC ${namespace}/${name} was created again with another volume, and its earlier data may still be in ${advice}`,
+  }),
+)
+
 /** Admission has not marked these objects, because they were last written without the safeguards. */
 export function pruningRisks(view: ClusterView): RiskFindings {
   const exposed = view

@@ -2,7 +2,8 @@ import { parseMessage } from '../../../../../api/object/trailers.ts'
 import type { Revision } from '../../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { commandOf } from '../../../../framework/author/command-author.ts'
+import { commandOf, currentAuthor } from '../../../../framework/author/command-author.ts'
+import { hasSafeguards } from '../../../../framework/settings.ts'
 import { maxReadOperations } from '../model/log.ts'
 import { decodeOperationKind } from '../model/operation-message.ts'
 import { isByController, isOfStatus, type Outline, outlineOf, subjectOf } from '../model/origins.ts'
@@ -94,5 +95,17 @@ export async function lastChange(inquiry: QueryContext, namespace: string | unde
   const whose = isRoot ? "a person's" : 'yours'
   throw new AdminRefusal(
     `none of the newest ${maxReadOperations} changes is ${whose}: name a revision that skein log shows`,
+  )
+}
+
+/** The users of the kubeconfig on a node, which root shares. */
+const nodeUsers = ['admin', 'system:admin']
+
+/** For an `undo --last` that nobody has previewed: the last command may be one that a colleague has just run. */
+export function refuseColleaguesCommand({ rights, registry }: QueryContext, { author, revision }: Outline): void {
+  const own = [rights.user.name, currentAuthor()?.user, ...nodeUsers]
+  if (own.includes(author.user) || !hasSafeguards(registry.view())) return
+  throw new AdminRefusal(
+    `the last command is by ${author.user}: to revert it, run skein undo ${revision} --command, or find your own with skein log`,
   )
 }

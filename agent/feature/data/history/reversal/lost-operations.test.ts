@@ -38,3 +38,13 @@ test("undo --last on a node names the author of another person's command", async
   expect((await t.reverse({ last: true })).notes.join()).toContain('the last command is by alice')
   expect((await t.reverse({ last: true })).notes.join()).not.toContain('the last command is by')
 })
+
+test("with the safeguards, undo --last reverts another person's command only after a preview", async () => {
+  const settings = t.cluster.client.resource(configmaps, 'kube-system')
+  await settings.create({ metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } })
+  const revision = await t.create(configmaps, { metadata: { name: 'a' } })
+  expect(await messageOf(t.reverse({ last: true }))).toContain(`by alice: to revert it, run skein undo ${revision}`)
+  const { digest } = await t.reverse({ last: true }, undefined, true)
+  await t.reverse({ last: true, digest })
+  expect(await messageOf(t.of(configmaps).get('a'))).toContain('not found')
+})

@@ -2,6 +2,7 @@ import { type ApiObject, valueAt } from '../../../../../api/object/object.ts'
 import type { Job } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { PersistentVolume, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { formerAddressesAnnotation, fromPoolAnnotation } from '../../../network/load-balancer/light-index.ts'
+import { awaitsOrphanAnnotation } from '../../volumes/light-index.ts'
 import { awaitsUndoAnnotation } from '../model/reconcilers.ts'
 import { keyOf, living } from '../model/stored-object.ts'
 import { annotation, type Path, without } from './plan/content.ts'
@@ -20,6 +21,7 @@ export const bindingAnnotations = [
   'volume.kubernetes.io/storage-provisioner',
   'volume.beta.kubernetes.io/storage-provisioner',
   awaitsUndoAnnotation,
+  awaitsOrphanAnnotation,
 ].map(annotation)
 
 /** A job finds its pods by its uid. */
@@ -133,7 +135,7 @@ export function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): 
   const trashed = plan.trashed.get(key)
   if (trashed) {
     if (trashed.location) plan.note(key, `gets its data back from the trash of node ${trashed.location.node}`)
-    else plan.unfinished.set(key, pendingAdvice(key, volumeName, trashed.problem))
+    else plan.unfinished.set(key, pendingAdvice(key, volumeName, trashed.problem, trashed.command))
     // A PVC that names its volume is never given an empty one.
     return bindingAnnotations
   }

@@ -37,7 +37,10 @@ type Options = Pick<WriteContext, 'dryRun' | 'annotate'>
 export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options: Options): Promise<ReversalStatus> {
   checkSpec(spec)
   await inquiry.registry.refresh()
-  const plan = await guarded(await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec)), spec)
+  const plan = await guarded(
+    await (spec.to ? planRestore(inquiry, spec.to, spec) : planUndo(inquiry, spec, options.dryRun)),
+    spec,
+  )
   const unfinished = [...plan.unfinished].map(([key, message]) => ({ ...nameOf(key)!, message }))
   if (plan.steps.size === 0) plan.obstacles.push(...unfinished.splice(0))
   const steps = inOrder(plan)

@@ -7,7 +7,7 @@ import {
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../../test/lab/failure.ts'
-import { claim, claimSpec, namespace, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
+import { claim, claimSpec, namespace, policyPatch, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
 
 let t: VolumeCluster
 let id: string
@@ -103,4 +103,21 @@ test('after a scale-down, a restore brings the data back, and an undo says where
   await t.reverse({ to: { revision }, namespace })
   expect(t.data()).toEqual([id, volume].sort())
   expect((await t.reverse({ revision: await scaleDown() })).notes.join()).toContain(`in the trash, as volume ${volume}`)
+})
+
+test('a PV that was deleted before its namespace goes to the trash', async () => {
+  await t.delete(persistentvolumes, id)
+  await t.reverse({ revision: await t.delete(namespaces, namespace) })
+  await expectBack()
+})
+
+test('a PVC whose retained PV was deleted waits for the orphaned folder', async () => {
+  await t.patch(persistentvolumes, id, policyPatch('Retain'))
+  await t.delete(persistentvolumes, id)
+  const revision = await t.delete(namespaces, namespace)
+  const folder = { name: id, path: '', node: 'node-0', owner: { namespace, name: 'a' } }
+  t.orphans = { folders: [{ ...folder, state: 'orphaned' }], images: [] }
+  const { unfinished } = await t.reverse({ revision })
+  expect(unfinished?.[0]?.message).toContain(`skein volumes manifest ${id} --node node-0`)
+  expect(await state()).toEqual(['Pending', [id], 0])
 })

@@ -61,6 +61,14 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
   if (own && more.length === 0) return { volume, location: { node: own.node, id: own.id } }
   if (own) return { volume, problem: 'is in the trash more than once' }
   if (found.length > 0) return { volume, problem: ofAnotherClaim }
+  const orphan = first.volumes.find(
+    ({ name, state, owner }) =>
+      name === volume && state === 'orphaned' && owner?.namespace === claim.metadata.namespace,
+  )
+  if (orphan) {
+    const command = `skein volumes manifest ${volume} --node ${orphan.node} | kubectl create -f -`
+    return { volume, problem: `is an orphaned folder on ${orphan.node}`, command }
+  }
   const silent = first.unanswered.filter(({ reason }) => reason === 'unreachable').map(({ node }) => node)
   if (silent.length > 0)
     return { volume, problem: `may be in the trash of a node that does not respond (${silent.join(', ')})` }
@@ -127,9 +135,9 @@ export async function noteTrashedOrdinals(plan: Plan): Promise<void> {
   }
 }
 
-export function pendingAdvice(key: string, volume: string, problem: string): string {
+export function pendingAdvice(key: string, volume: string, problem: string, command?: string): string {
   const { namespace, name } = nameOf(key)!
-  return `it waits for its volume ${volume}, which ${problem}. An administrator can bring the data back with skein volumes undelete ${volume} --pvc ${namespace}/${name}. For an empty volume, delete the PVC and create it again`
+  return `it waits for its volume ${volume}, which ${problem}. An administrator can bring the data back with ${command ?? `skein volumes undelete ${volume} --pvc ${namespace}/${name}`}. For an empty volume, delete the PVC and create it again`
 }
 
 /** Call it after the plan is written. Returns the PVCs that did not get their volume. */

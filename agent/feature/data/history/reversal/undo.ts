@@ -12,7 +12,13 @@ import { rangesOfCluster, rangesOfNamespace } from '../model/scope.ts'
 import { isDerived, keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import { operationAt } from '../query/operation.ts'
 import type { ReversalSpec } from '../shared/kinds.ts'
-import { lastChange, othersOfCommand, outlinesAt, refuseIrreversibleCommand } from './command.ts'
+import {
+  lastChange,
+  othersOfCommand,
+  outlinesAt,
+  refuseColleaguesCommand,
+  refuseIrreversibleCommand,
+} from './command.ts'
 import { claims, definitions } from './data/cluster-state.ts'
 import { reportReplacedClaim } from './former-volume.ts'
 import { refusePartOfHelmRun } from './helm.ts'
@@ -31,11 +37,12 @@ interface Change {
 }
 
 /** Throws AdminRefusal if there is nothing to undo, and ApiError 403 if the user may not read part of it. */
-export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promise<Plan> {
+export async function planUndo(inquiry: QueryContext, spec: ReversalSpec, isPreview = false): Promise<Plan> {
   const named =
     spec.revision === undefined
       ? await lastChange(inquiry, spec.namespace)
       : outlineOf(await operationAt(inquiry, spec.revision))
+  if (spec.last && !isPreview && spec.digest === undefined) refuseColleaguesCommand(inquiry, named)
   const isWhole = spec.command || spec.last || isReversal(named)
   const others = othersOfCommand(inquiry, named, isWhole)
   const operations = [named, ...(isWhole ? await Array.fromAsync(others) : [])].sort((a, b) => a.revision - b.revision)
@@ -62,7 +69,10 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec): Promi
     else await takeBack(plan, change)
     if (after === undefined) deleted.push(change)
   }
-  if (plan.obstacles.length === 0) await createWhatWentWith(plan, deleted)
+  if (plan.obstacles.length === 0) {
+    for (const change of deleted) if (await reportReplacedClaimsOf(plan, change)) hasReplacedClaim = true
+    await createWhatWentWith(plan, deleted)
+  }
   if (plan.steps.size + plan.obstacles.length + plan.terminating.size + plan.unfinished.size > 0) return plan
   if (hasReplacedClaim) throw new AdminRefusal(`revision ${named.revision} cannot be undone: ${[...plan.notes].at(-1)}`)
   if (isHold(named))
@@ -160,7 +170,6 @@ async function createWhatWentWith(plan: Plan, deleted: readonly Change[]): Promi
     yield* plan.objectsAt(await plan.readable(gone, revision), revision)
   }
   const owners: Change[] = []
-  for (const change of deleted) await reportReplacedClaimsOf(plan, change)
   for (const change of deleted) {
     const { resource, name } = nameOf(change.key)!
     if (resource !== 'namespaces' && resource !== definitions) {
@@ -187,11 +196,12 @@ async function createWhatWentWith(plan: Plan, deleted: readonly Change[]): Promi
   }
 }
 
-/** The deleted namespace or owner may have been applied again since, and have new, empty PVCs. */
-async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change): Promise<void> {
+/** The deleted namespace or owner may have been applied again since, and have new, empty PVCs. Returns whether it has. */
+async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change): Promise<boolean> {
   const { resource, namespace, name } = nameOf(key)!
   const isNamespace = resource === 'namespaces'
-  if (plan.present(key) === undefined || (namespace === '' && !isNamespace)) return
+  if (plan.present(key) === undefined || (namespace === '' && !isNamespace)) return false
+  let isReplaced = false
   const present = plan.inquiry.registry.cache.of(keyOf(claims, '', '')).list(isNamespace ? name : namespace)
   const keys: string[] = []
   for (const claim of present) if (await plan.inquiry.rights.mayRead(claim.key, first - 1)) keys.push(claim.key)
@@ -199,6 +209,7 @@ async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change
     const now = living(plan.present(claimKey))
     if (claim === undefined || claim === 'unknown' || now === undefined) continue
     const wentWithIt = isNamespace || claim.metadata.ownerReferences?.some(({ uid }) => uid === before?.metadata.uid)
-    if (wentWithIt) await reportReplacedClaim(plan, claimKey, claim, now)
+    if (wentWithIt && (await reportReplacedClaim(plan, claimKey, claim, now))) isReplaced = true
   }
+  return isReplaced
 }

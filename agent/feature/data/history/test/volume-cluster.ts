@@ -21,12 +21,15 @@ import { LocalPathProvisioner, localPathClass } from '../../../../worker/volume/
 import type { VolumeTrash } from '../../../../worker/volume/local-path/trash.ts'
 import { trashName } from '../../../../worker/volume/local-path/trash-directory.ts'
 import { type UndeleteRequest, undelete } from '../../../../worker/volume/local-path/undelete.ts'
-import type { VolumeListing } from '../../volumes/index.ts'
+import type { HolderReports, VolumeListing } from '../../volumes/index.ts'
 import { Permissions, rootUser } from '../model/permissions.ts'
 import { type HistorySources, queryContextOf } from '../model/query-context.ts'
 import { recreatedClaimGuard } from '../recreated/admission.ts'
 // The guard loads this on demand, and virtual time would not wait for the disk.
 import '../recreated/former-data.ts'
+import { emptyStartRisks } from '../recreated/empty-start.ts'
+import '../recreated/forgotten-data.ts'
+import { earlierDataWarnings } from '../recreated/health.ts'
 import { reverse } from '../reversal/reversal.ts'
 import type { ReversalSpec, ReversalStatus } from '../shared/kinds.ts'
 import { MemoryPast } from './memory-past.ts'
@@ -46,6 +49,8 @@ export class VolumeCluster {
   readonly past: MemoryPast
   /** An edge node lists its trash only if it is asked by name. */
   isEdge = false
+  /** What the node has kept from before a restore of the cluster. */
+  orphans: { folders: VolumeListing['volumes']; images: Awaited<ReturnType<HolderReports['ask']>> } | undefined
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-volumes-'))
   /** The uids of the operator's objects whose database exists. */
   readonly #databases = new Set<string>()
@@ -104,9 +109,9 @@ export class VolumeCluster {
     this.#write(() => this.of(ref).delete(name, { propagationPolicy }))
 
   /** Undoes or restores, and waits for the controllers. Without an authorizer everything is allowed. */
-  async reverse(spec: ReversalSpec, authorizer?: Authorizer): Promise<ReversalStatus> {
+  async reverse(spec: ReversalSpec, authorizer?: Authorizer, dryRun = false): Promise<ReversalStatus> {
     const inquiry = queryContextOf(this.#sources(), new Permissions(rootUser, this.cluster.store, authorizer))
-    const status = await reverse(inquiry, spec, { dryRun: false })
+    const status = await reverse(inquiry, spec, { dryRun })
     await this.settle()
     return status
   }
@@ -120,8 +125,16 @@ export class VolumeCluster {
           this.isEdge && !nodes?.includes(nodeName) ? { volumes: [], trash: [], unanswered: [] } : this.#listing(),
         undelete: (_: string, request: UndeleteRequest) => this.undelete(request),
       },
+      holderReports: { ask: async () => this.orphans?.images ?? [] },
+      wasRestored: () => this.orphans !== undefined,
       store: Object.assign(store, { past: this.past }) as unknown as ReplicatedStore,
     }
+  }
+
+  /** The lines of this feature's warnings and risks about earlier data. */
+  async health(): Promise<string[]> {
+    const sources = this.#sources()
+    return [...(await earlierDataWarnings(sources)), ...(await emptyStartRisks(sources))].map(({ line }) => line)
   }
 
   get trash(): VolumeTrash {
@@ -135,7 +148,11 @@ export class VolumeCluster {
   #listing(): VolumeListing {
     if (!this.#provisioner)
       return { volumes: [], trash: [], unanswered: [{ node: nodeName, reason: 'unreachable', message: 'it is off' }] }
-    return { volumes: [], trash: this.trash.list().map((one) => ({ ...one, node: nodeName })), unanswered: [] }
+    return {
+      volumes: this.orphans?.folders ?? [],
+      trash: this.trash.list().map((one) => ({ ...one, node: nodeName })),
+      unanswered: [],
+    }
   }
 
   #folders(): string[] {

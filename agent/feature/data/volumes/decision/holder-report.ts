@@ -9,6 +9,8 @@ export interface HolderReport {
   role: 'primary' | 'mirror' | 'copy' | 'orphan'
   /** Of an orphan: the PVC that it belonged to, as NAMESPACE/NAME. */
   pvc?: string
+  /** Of an orphan without a Volume: it has a primary's data, and not only a copy. */
+  wasPrimary?: boolean
   /** The epoch on this node's disk. */
   epoch: number
   capacityBytes: number

@@ -107,9 +107,10 @@ export class NodeHolders {
     const isKept = ({ record }: Image): boolean => this.holders.get(record.keptFor ?? '')?.record !== undefined
     const readable = images.list().filter((image) => !isKept(image) && !this.#isShownAsDiverged(image, reports))
     return [
-      ...readable.map(({ record: { volume, claim, epoch, sizeBytes } }) => ({
+      ...readable.map(({ record: { volume, claim, epoch, primaryEpoch, sizeBytes } }) => ({
         volume,
         pvc: `${claim.namespace}/${claim.name}`,
+        ...(primaryEpoch !== undefined && { wasPrimary: true }),
         epoch,
         capacityBytes: sizeBytes,
       })),

@@ -24,7 +24,7 @@ export interface Step {
 /** Where a PVC's deleted volume is, or why it cannot be brought back now. */
 export type TrashLookup =
   | { volume: string; location: { node: string; id: string; isReplicated?: boolean } }
-  | { volume: string; location?: undefined; problem: string }
+  | { volume: string; location?: undefined; problem: string; command?: string }
 
 const maxSteps = 20_000
 const maxBytes = 100_000_000

@@ -29,6 +29,7 @@ import { persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../con
 import { readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
 import { modeChangesUse } from '../../control/settings.ts'
+import { awaitedOrphan } from '../../shared/awaited-orphan.ts'
 import type { SourceContext } from './context.ts'
 
 export async function replicatedClass({ client }: SourceContext, name = ''): Promise<StorageClass> {
@@ -77,17 +78,22 @@ export async function checkSupport(
     )
 }
 
-/** Creates a bound PVC, whose pods wait until the holder has filled it. Returns the name of its volume. */
+const waitsForImage = (claim: PersistentVolumeClaim): boolean =>
+  awaitedOrphan(claim)?.kind === 'image' && claim.spec?.volumeName === `pvc-${claim.metadata?.uid}`
+
+/** Creates a bound PVC, or binds one that waits for an orphaned image. Its pods wait until it is filled. Returns the name of its volume. */
 export async function createClaim(context: SourceContext, owner: FolderOwner, source: VolumeSource): Promise<string> {
   const { client, nodeName } = context
   const storageClass = await replicatedClass(context, owner.storageClassName)
-  const name = `pvc-${crypto.randomUUID()}`
   const claims = client.resource(persistentvolumeclaims, owner.namespace)
+  const present = await claims.get(owner.name).catch(ignoreNotFound)
+  const waiting = present && waitsForImage(present) ? present : undefined
+  const name = waiting?.spec?.volumeName ?? `pvc-${crypto.randomUUID()}`
   const [, wanted] = manifestFor({ name, path: '' }, owner, nodeName)
-  await claims.create(wanted, { dryRun: true })
+  if (!waiting) await claims.create(wanted, { dryRun: true })
   const prepared = await preparedVolume(context, wanted, storageClass, name, source)
   await checkSupport(context, prepared.spec)
-  const claim = await claims.create(wanted)
+  const claim = waiting ?? (await claims.create(wanted))
   const volume = { ...prepared, spec: { ...prepared.spec, claim: referenceTo(claim) } }
   await client.resource(replicatedVolumes).create({ ...volume, status: { ...volume.status, provisioning: true } })
   await client.resource(persistentvolumes).create(persistentVolumeFor(claim, volume, storageClass.reclaimPolicy))

@@ -1,0 +1,128 @@
+import { afterEach, beforeEach, expect, test } from 'bun:test'
+import type { ApiObject } from '../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { classChosenAnnotation } from '../../../../../api/object/site.ts'
+import { createObject } from '../../../../../api/resource/write/write.ts'
+import {
+  persistentvolumeclaims as claims,
+  namespaces,
+  persistentvolumes,
+  statefulsets,
+} from '../../../../../api/schema/generated/resources.ts'
+import { manifestFor } from '../../../../worker/volume/local-path/folder-manifest.ts'
+import { keyOf, volumeResource } from '../model/stored-object.ts'
+import {
+  claim,
+  claimSpec,
+  imagePatch,
+  namespace,
+  statefulSet,
+  VolumeCluster,
+  workload,
+} from '../test/volume-cluster.ts'
+
+const name = 'data-db-0'
+const node = 'node-0'
+let t: VolumeCluster
+beforeEach(async () => {
+  t = await VolumeCluster.start()
+})
+afterEach(() => t.stop())
+
+const phase = async () => (await t.of(claims).get(name)).status?.phase
+const install = () => t.create(statefulsets, statefulSet({ replicas: 1 }))
+
+/** Returns the warnings that kubectl would print. */
+async function apply(ref: ResourceRef, object: object): Promise<string[]> {
+  const { registry } = t.cluster.api
+  const warnings: string[] = []
+  const context = { user: { name: 'ann', groups: [] }, warn: (text: string) => void warnings.push(text) }
+  const typed = { apiVersion: [ref.group, ref.version].filter(Boolean).join('/'), kind: ref.kind, ...object }
+  await createObject(registry, { definition: registry.definitionOf(ref), namespace, context }, () => typed as ApiObject)
+  await t.settle()
+  return warnings
+}
+
+test('a person who tears down and applies again is not blocked, but kubectl and health name the trash', async () => {
+  const applyAll = async () => [
+    ...(await apply(statefulsets, statefulSet({ replicas: 1 }))),
+    ...(await apply(claims, claim('a'))),
+  ]
+  expect(await applyAll()).toEqual([])
+  const volumes = [await t.volumeOf(name), await t.volumeOf('a')]
+  await t.delete(namespaces, namespace)
+  await t.create(namespaces, { metadata: { name: namespace } })
+  const commands = [name, 'a'].map((pvc, at) =>
+    expect.stringContaining(`skein volumes undelete ${volumes[at]} --pvc shop/${pvc} --node ${node}`),
+  )
+  expect([await applyAll(), await phase()]).toEqual([commands, 'Bound'])
+  expect((await t.health()).sort().reverse()).toEqual(commands)
+  await t.trash.purge(volumes[0]!)
+  await t.delete(claims, 'a')
+  await t.undelete({ id: volumes[1]!, pvc: 'shop/a' })
+  await t.settle()
+  // The empty volume of the second PVC is in the trash now.
+  await t.trash.purge(t.trash.list()[0]!.id)
+  expect(await t.health()).toEqual([])
+})
+
+function forgetFolder(): Parameters<typeof manifestFor> {
+  const folder = { name: 'pvc-forgotten', path: '/data/pvc-forgotten', owner: { namespace, name } }
+  t.orphans = { folders: [{ ...folder, node, state: 'orphaned' }], images: [] }
+  return [folder, folder.owner, node]
+}
+
+test('a PVC that the restored backup lacks waits for its orphaned folder, also after a reinstallation', async () => {
+  const [volume] = manifestFor(...forgetFolder())
+  await install()
+  await t.delete(namespaces, namespace)
+  await t.create(namespaces, { metadata: { name: namespace } })
+  await install()
+  expect([await phase(), t.data()]).toEqual(['Pending', []])
+  expect(await t.health()).toEqual([expect.stringContaining(`skein volumes manifest pvc-forgotten --node ${node}`)])
+  await t.create(persistentvolumes, volume)
+  expect([await phase(), await t.volumeOf(name), await t.health()]).toEqual(['Bound', 'pvc-forgotten', []])
+})
+
+test("it waits for the primary's image rather than a copy or a folder, and deleting the PVC starts empty", async () => {
+  forgetFolder()
+  const image = { node, role: 'orphan', pvc: `${namespace}/${name}`, epoch: 1, capacityBytes: 1 } as const
+  t.orphans!.images = [
+    { ...image, volume: 'copy' },
+    { ...image, volume: 'newest', wasPrimary: true },
+    { ...image, volume: 'other', epoch: 9, pvc: 'other/data' },
+  ]
+  await install()
+  expect(await t.health()).toEqual([expect.stringContaining(`--from-orphan newest --to ${name} --node ${node}`)])
+  await t.delete(claims, name)
+  expect([await phase(), await t.health()]).toEqual(['Bound', []])
+})
+
+test.each([
+  ['one:2', 1],
+  ['another', 0],
+])('a StatefulSet of another name and selector with the image %s causes %d warnings', async (image, count) => {
+  await install()
+  const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: claimSpec() }]
+  await t.create(statefulsets, workload('orders', { replicas: 1, volumeClaimTemplates }))
+  await t.patch(statefulsets, 'orders', imagePatch(image))
+  expect(await t.health()).toEqual([])
+  const revision = await t.delete(statefulsets, 'db')
+  const line = expect.stringContaining(`PVC ${name}: bring db back with skein undo ${revision}`)
+  expect(await t.health()).toEqual(Array(count).fill(line))
+  await t.reverse({ revision })
+  expect(await t.health()).toEqual([])
+})
+
+test.each([true, false])(
+  'a re-created local-path PVC counts as chosen unless it was converted: %p',
+  async (wasConverted) => {
+    const chosen = () => claim('a', undefined, { annotations: { [classChosenAnnotation]: 'true' } })
+    await t.create(claims, claim('a'))
+    const changes = [{ key: keyOf(volumeResource, '', await t.volumeOf('a')), value: null }]
+    if (wasConverted) t.past.operations.push({ ...t.past.operations.at(-1)!, changes })
+    await t.delete(claims, 'a')
+    expect((await apply(claims, chosen())).join().includes('run skein protect shop')).toBe(wasConverted)
+    expect(classChosenAnnotation in ((await t.of(claims).get('a')).metadata.annotations ?? {})).toBe(!wasConverted)
+  },
+)
