@@ -83,6 +83,16 @@ test('a shortage removes logs, unused images, old trash and recent trash in that
   expect(removed).toEqual(['logs', 'unused-images', 'old replica', 'older', 'old', 'hours'])
 })
 
+test('recent trash stays if it cannot end the shortage, until eviction is near', async () => {
+  store(trash('old', 2), trash('minutes', 0))
+  freeBytes = 70
+  await owner.maintain()
+  expect(removed).toEqual(['old'])
+  freeBytes = 59
+  await owner.maintain()
+  expect(removed).toEqual(['old', 'minutes'])
+})
+
 test('a shortage passes over a volume that cannot be purged, but a new volume waits for it', async () => {
   store(trash('stuck', 3), trash('next', 0))
   freeBytes = 100

@@ -11,8 +11,10 @@ import {
   type DeletedVolume,
   type DiskSpace,
   isNothing,
+  isRecent,
   missingFor,
   type Need,
+  reliefOrder,
   removalOrder,
   sparingOrder,
 } from './policy.ts'
@@ -103,7 +105,10 @@ export class DiskSpaceOwner {
       if (isNothing(await this.#missing(directory, need))) return false
       const { dev } = await stat(directory)
       const relieve = async (): Promise<boolean> => {
-        const order = removalOrder(await this.#removableOn(dev), need)
+        const all = removalOrder(await this.#removableOn(dev), need)
+        const order = all.some(isRecent)
+          ? reliefOrder(all, await sizesOf(all), await this.#measure(directory), this.#options.thresholds)
+          : all
         return this.#free(directory, need, order, await this.#missing(directory, need))
       }
       return this.#once(dev, () => this.#mutex.run(String(dev), relieve))

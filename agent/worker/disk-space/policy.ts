@@ -33,11 +33,11 @@ export type Need =
   | { kind: 'prefetch'; maxUsedPercent: number }
 
 /** How much has to be freed to stay ahead of the eviction thresholds. */
-export function shortage(disk: DiskSpace, thresholds: readonly Threshold[]): Amount {
+export function shortage(disk: DiskSpace, thresholds: readonly Threshold[], marginShare = 0.05): Amount {
   const missing = (suffix: string, available: number, capacity: number): number => {
     // A file system that allocates inodes on demand reports none.
     if (capacity <= 0) return 0
-    const margin = capacity * 0.05
+    const margin = capacity * marginShare
     const limits = thresholds
       .filter(({ signal }) => signal.endsWith(suffix))
       .map((one) => thresholdQuantity(one, capacity))
@@ -99,6 +99,23 @@ export function sparingOrder<One extends Candidate>(
     spared.unshift(order[index]!)
   }
   return [...order.slice(0, count).filter((one) => !spared.includes(one)), ...spared, ...order.slice(count)]
+}
+
+export const isRecent = (candidate: Candidate): boolean => candidate.kind === 'trash' && candidate.ageMs < recentMs
+
+/** What leaves a disk that is nearly full. A recent deletion is not made permanent in vain: only if that ends the shortage, or pods would be evicted. */
+export function reliefOrder<One extends Candidate>(
+  order: readonly One[],
+  sizes: readonly number[],
+  disk: DiskSpace,
+  thresholds: readonly Threshold[],
+): One[] {
+  const missing = shortage(disk, thresholds)
+  if (missing.inodes > 0) return [...order]
+  const isEnough = sizes.reduce((sum, size) => sum + size, 0) >= missing.bytes
+  // Just ahead of the eviction threshold, or of a full disk if there is none.
+  const isUrgent = shortage(disk, thresholds, 0.01).bytes > 0
+  return isEnough || isUrgent ? sparingOrder(order, sizes, missing.bytes) : order.filter((one) => !isRecent(one))
 }
 
 export interface Room {
