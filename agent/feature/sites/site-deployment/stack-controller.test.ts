@@ -173,6 +173,13 @@ test('an existing namespace is used only if it is labelled for the stack', async
   await t.of(namespaces).patch('other', { metadata: { labels: { [siteLabel]: 'a' } } }, merge)
   await t.untilSites(allReady)
   expect((await t.status())!.sites[0]!.namespace).toBe('other')
+  // It keeps its name when it is installed again, so that its PVCs wait for their data.
+  const uidOfOther = async () => (await t.of(namespaces).get('other')).metadata!.uid
+  const before = await uidOfOther()
+  await t.of(namespaces).delete('other')
+  await t.until(async () => (await uidOfOther()) !== before)
+  await t.untilSites(allReady)
+  expect((await t.status())!.sites[0]!.namespace).toBe('other')
 })
 
 test('nothing is installed for a revoked author', async () => {

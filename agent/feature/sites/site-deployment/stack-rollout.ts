@@ -4,7 +4,7 @@ import { namespaces, nodes, secrets } from '../../../../api/schema/generated/res
 import type { Node, Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../../control/controller-runtime/context.ts'
 import type { Writer } from '../../../control/controller-runtime/writer.ts'
-import { keyFor, nameOf } from '../../../control/object/meta.ts'
+import { isDeleting, keyFor, nameOf } from '../../../control/object/meta.ts'
 import { labelPredicate } from '../../../control/object/selector.ts'
 import { weightOf } from '../../../framework/object-work/budget.ts'
 import { authorRefusal } from '../../applications/helm/index.ts'
@@ -155,9 +155,10 @@ export class StackRollout {
   #target(object: Site, onlineMs: number): StackTarget {
     const { context, writer, stack } = this
     const site = nameOf(object)
+    const reported = stack.status?.sites?.find((one) => one.site === site)
     const place =
       this.installed.find((one) => one.site === site) ??
-      new StackSite(context, writer, nameOf(stack), site, fitName(`${nameOf(stack)}-${site}`, 63))
+      new StackSite(context, writer, nameOf(stack), site, this.#newNamespace(site, reported?.namespace))
     const { version, obstacle } = this.#versionFor(object)
     if (this.#sizeBytes > maxStackBytes)
       throw new StackError(`all sites together need more than ${maxStackBytes} bytes, including Secrets: ${sizeAdvice}`)
@@ -177,8 +178,14 @@ export class StackRollout {
       isUnproven: place.startedMs !== undefined,
       health: isLate ? { ...health, phase: 'Failed', message: `${health.message} after ${seconds} s` } : health,
       remainingMs: remainingMs > 0 ? remainingMs : Infinity,
-      reported: stack.status?.sites?.find((one) => one.site === site),
+      reported,
     }
+  }
+
+  /** A deleted namespace returns under its name, as after a site's rename, because its PVCs find their earlier data by that name. */
+  #newNamespace(site: string, former: string | undefined): string {
+    const present = former && this.context.informers.of(namespaces).get(former)
+    return former && (!present || isDeleting(present)) ? former : fitName(`${nameOf(this.stack)}-${site}`, 63)
   }
 
   #versionFor(site: Site): Pick<StackTarget, 'version' | 'obstacle'> {
