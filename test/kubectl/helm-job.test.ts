@@ -156,6 +156,18 @@ test('a release is adopted in place at its version, and only by a matching HelmC
   expect((await shown('old')).data!.version).toBe('2.0.0')
 })
 
+test('without a version, a change of the values upgrades only a cluster without the safeguards', async () => {
+  const versionAfter = async (spec: HelmChartSpec, keepsVersion: boolean) => {
+    const sources = { keepsVersion, secret: () => secret, configMap: () => undefined }
+    const chart = helmChart('default', 'pinned', { ...fromRepository, ...spec })
+    expect(await podFor(installInputs(chart, sources))().message).toBe('')
+    return (await shown('pinned')).data!.version
+  }
+  expect(await versionAfter({ version: '1.0.0' }, true)).toBe('1.0.0')
+  expect(await versionAfter({ values: { a: 1 } }, true)).toBe('1.0.0')
+  expect(await versionAfter({ values: { a: 2 } }, false)).toBe('2.0.0')
+})
+
 test('an upgrade overwrites a change by hand, and a variable may be listed twice', async () => {
   const env = ['1', '2'].map((value) => ({ name: 'TZ', value }))
   const template = { spec: { containers: [{ name: 'web', image: 'web', env }] } }

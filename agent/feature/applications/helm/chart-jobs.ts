@@ -72,9 +72,8 @@ export class ChartJobs {
       await this.deleteJobs()
     }
     const safeguards = this.context.informers.of(configmaps).get(keyFor(settingsNamespace, safeguardsConfigMap))
-    const inputs = isDeleting(chart)
-      ? uninstallInputs(chart, enablesSafeguards(safeguards))
-      : this.#installInputs(chart)
+    const isSafe = enablesSafeguards(safeguards)
+    const inputs = isDeleting(chart) ? uninstallInputs(chart, isSafe) : this.#installInputs(chart, isSafe)
     const { installedInputs, jobName } = chart.status ?? {}
     if (installedInputs) {
       // Users who may only edit the namespace can delete or imitate the Job. That must not grant its role again.
@@ -165,11 +164,12 @@ export class ChartJobs {
     if (!this.#own(ref, object)) await writer.create(ref, object)
   }
 
-  #installInputs(chart: HelmChart): JobInputs {
+  #installInputs(chart: HelmChart, keepsVersion: boolean): JobInputs {
     const [problem] = problemsOf(chart)
     if (problem) throw new ChartError(`${problem.field}: ${problem.message}`)
     return chargedInputs(chart, this.context.informers.of(helmCharts).list(this.#namespace), (one) => ({
       config: this.#get(helmChartConfigs, nameOf(one))?.spec,
+      keepsVersion,
       secret: (name) => (name === secretName(nameOf(one)) ? undefined : this.#get(secrets, name)),
       configMap: (name) => this.#get(configmaps, name),
     }))

@@ -26,7 +26,7 @@ import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { admissionPlugins } from './admission.ts'
 import { controllers } from './controllers.ts'
-import { uninstallRisks } from './risks.ts'
+import { chartRisks } from './risks.ts'
 import { helmCrds } from './settings.ts'
 import {
   chartLabel,
@@ -168,12 +168,23 @@ test.each([true, false])('with safeguards %p, an uninstall keeps data or that is
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   })
   await settle()
-  expect(uninstallRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ subject: 'shop/till' }])
+  expect(chartRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ subject: 'shop/till' }])
   fate = 'run'
   await of(helmCharts).delete('till')
   await settle()
   const [inputs] = await created(secrets)
   expect(JSON.parse(atob(inputs!.data!['request.json']!))).toMatchObject({ uninstall: true, keepsData: isOn })
+})
+
+test.each([true, false])('with safeguards %p, a chart keeps its version or that is a risk', async (isOn) => {
+  const settings = { metadata: { name: 'skein-safeguards' }, data: { enabled: String(isOn) } }
+  await cluster.client.resource(configmaps, 'kube-system').create(settings)
+  fate = 'run'
+  await of(helmCharts).create({ metadata: { name: 'till' }, spec: { chart: 'till', repo: 'https://charts.test' } })
+  await settle()
+  const [inputs] = await created(secrets)
+  expect(JSON.parse(atob(inputs!.data!['request.json']!))).toMatchObject({ followsLatest: true, keepsVersion: isOn })
+  expect(chartRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ code: 'helm-chart-unpinned' }])
 })
 
 test("another controller's CRD and HelmCharts are left alone until they are handed over", async () => {

@@ -28,6 +28,8 @@ export interface JobRequest {
   version?: string
   /** The repository chooses the version. */
   followsLatest?: boolean
+  /** The repository chooses only at the first install. */
+  keepsVersion?: boolean
   failurePolicy?: string
   serverSide?: string
   takeOwnership?: boolean
@@ -55,6 +57,8 @@ export interface JobInputs {
 /** Objects of the HelmChart's own namespace. */
 export interface Sources {
   config?: HelmChartConfigSpec
+  /** The cluster has the safeguards. */
+  keepsVersion?: boolean
   secret(name: string): Secret | undefined
   configMap(name: string): ConfigMap | undefined
 }
@@ -67,6 +71,10 @@ const encode = (text: string): string => Buffer.from(text).toString('base64')
 const decode = (data = ''): string => Buffer.from(data, 'base64').toString()
 const hashOf = (...values: unknown[]): string => Bun.SHA256.hash(canonicalJson(values), 'hex').slice(0, 32)
 const switches = (flags: Record<string, unknown>): string[] => Object.keys(flags).filter((flag) => flags[flag])
+
+/** Whether neither `version` nor the chart's URL names a version. */
+export const followsLatest = ({ version, chart = '' }: HelmChartSpec): boolean =>
+  !version && !/^https?:|[:@][^/]{1,200}$/.test(chart)
 
 function missing(field: string, what: string): never {
   throw new ChartError(`spec.${field}: this namespace has no ${what}`)
@@ -126,7 +134,8 @@ export function installInputs(chart: HelmChart, sources: Sources): JobInputs {
     hash,
     failurePolicy,
     timeout: spec.timeout || '5m',
-    followsLatest: !version && !/^https?:|[:@][^/]{1,200}$/.test(spec.chart ?? ''),
+    followsLatest: followsLatest(spec),
+    keepsVersion: sources.keepsVersion,
     pullArguments: access && [...access.flags, ...locationOf(spec)],
     upgradeArguments: [...valueFlags, ...flags],
     sharesClusterObjects: stackOfChart(chart) ? true : undefined,

@@ -7,7 +7,7 @@ import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { embeddedClients } from '../../../payload/embedded.ts'
 import { inputsLabel } from './objects.ts'
-import { uninstallRisks } from './risks.ts'
+import { chartRisks } from './risks.ts'
 import { type HelmChart, helmCharts, helmNodeLabel, readyConditionOf, stackOfChart } from './shared/kind.ts'
 import { helmChartFailed } from './warnings.ts'
 
@@ -45,7 +45,7 @@ export async function start({ options, assignment: { nodeName }, localApi, log }
       charts().flatMap(({ namespace, name, phase, stack }) =>
         phase === 'Failed' && !stack ? helmChartFailed(namespace, name) : [],
       ),
-    risks: () => uninstallRisks(localApi.registry.view()),
+    risks: () => chartRisks(localApi.registry.view()),
     metrics: () =>
       charts().flatMap(({ namespace, name, phase }) => [
         gauge(

@@ -28,7 +28,8 @@ import (
 // JobRequest in agent/feature/applications/helm/request.ts describes the fields.
 type request struct {
 	Release, Namespace, Driver, Owner, Hash, FailurePolicy, ServerSide, Timeout, Version string
-	Uninstall, KeepsData, TakeOwnership, FollowsLatest, SharesClusterObjects             bool
+	Uninstall, KeepsData, KeepsVersion, TakeOwnership, FollowsLatest                     bool
+	SharesClusterObjects                                                                 bool
 	ForceConflicts                                                                       *bool
 	PullArguments, PullEnvironment, UpgradeArguments                                     []string
 }
@@ -108,7 +109,7 @@ func (job request) install(ctx context.Context, past history) error {
 		return fmt.Errorf("failurePolicy is abort, so this is not tried again until the HelmChart changes: %s", past[index].Info.Description)
 	}
 	// Neither an adoption nor a repeated Job is a request for a newer version.
-	if job.FollowsLatest && (isAdopted || last != nil && past.current().Labels[hashLabel] == job.Hash) {
+	if job.FollowsLatest && last != nil && (isAdopted || past.current().Labels[hashLabel] == job.Hash || job.keepsVersionOf(past.current())) {
 		job.Version = past.current().Chart.Metadata.Version
 	}
 	file, err := job.download(ctx)
@@ -151,6 +152,12 @@ func (job request) install(ctx context.Context, past history) error {
 		return errors.Join(err, job.unlockOwn(began))
 	}
 	return err
+}
+
+// The version of another chart means nothing, and a version that was never deployed may be the cause of the failure.
+func (job request) keepsVersionOf(installed *release.Release) bool {
+	return job.KeepsVersion && installed.Info.Status == common.StatusDeployed && len(job.PullArguments) > 0 &&
+		filepath.Base(job.PullArguments[len(job.PullArguments)-1]) == installed.Chart.Name()
 }
 
 // By default only an upgrade forces. A first install would overwrite existing CRDs with those in the chart's crds/ folder.
