@@ -1,6 +1,12 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
-import { deployments, pods, serviceaccounts } from '../../../../../api/schema/generated/resources.ts'
+import {
+  configmaps,
+  deployments,
+  namespaces,
+  pods,
+  serviceaccounts,
+} from '../../../../../api/schema/generated/resources.ts'
 import { imageIdAnnotation, type ServicePlan } from '../model/plan.ts'
 import { converted, web } from '../test/project.ts'
 import { up } from './up.ts'
@@ -54,6 +60,20 @@ test.each([
 ])("a service gets its image's volumes if it %s", async (_, before, after, recreates) => {
   await run(before)
   expect(await run(after, ['/data'], recreates)).toContain('preparing volumes')
+})
+
+test("with the safeguards, replicas that would lose their image's volume are refused", async () => {
+  await api.client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
+  const safeguards = { metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } }
+  await api.client.resource(configmaps, 'kube-system').create(safeguards)
+  const replicas = async () => (await api.client.resource(deployments, 'default').get('web')).spec!.replicas
+  await run('')
+  expect(await run('scale: 2', ['/data'])).toContain('would lose the image\'s volume "/data"')
+  expect(await replicas()).toBe(1)
+  await run('scale: 2, tmpfs: /data', ['/data'])
+  expect(await replicas()).toBe(2)
+  await run('scale: 3', ['/data'])
+  expect(await replicas()).toBe(3)
 })
 
 test.each([
