@@ -49,7 +49,7 @@ test('mail goes by STARTTLS, by TLS and by a relay; a password goes to no server
     return s2.ask('notify', 'test', 'trial').finally(() => s2.ask('notify', 'remove', 'trial'))
   }
   for (const port of [587, 465]) await tried(...mail(port), ...login(), ...trust())
-  await tried(...mail(25))
+  await tried(...mail(25), '--tls', 'optional')
   expect(await messageOf(tried(...mail(587), ...login('wrong'), ...trust()))).toContain('535')
   expect(await messageOf(tried(...mail(587), ...login()))).toContain('certificate')
   expect(await messageOf(tried(...mail(25), ...login()))).toContain('STARTTLS')

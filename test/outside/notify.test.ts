@@ -39,6 +39,20 @@ test("a wrong password is reported with the mail server's response", async () =>
   await server.ask('notify', 'remove', 'trial')
 })
 
+test('without a login, the server is verified too, unless TLS is optional', async () => {
+  const add = (port: number, ...flags: string[]) =>
+    server.ask('notify', 'add', 'relay', '--mail', 'ops@shop.test', '--smtp', `${outside.address}:${port}`, ...flags)
+  expect(await messageOf(add(587))).toContain('certificate')
+  expect(await messageOf(add(25))).toContain('STARTTLS')
+  await add(25, '--tls', 'required')
+  expect(await messageOf(server.ask('notify', 'test', 'relay'))).toContain('STARTTLS')
+  await server.ask('notify', 'remove', 'relay')
+  await add(25, '--tls', 'optional')
+  await server.ask('notify', 'test', 'relay')
+  await server.ask('notify', 'remove', 'relay')
+  expect(receivedMessages(outside, 'This is a test')).toHaveLength(1)
+})
+
 test('a warning and its end arrive once each, by mail with STARTTLS and by webhook', async () => {
   await server.ask('notify', 'add', 'ops', '--after', '10s', ...mailFlags('hush'))
   await server.ask('notify', 'add', 'chat', '--after', '10s', '--webhook', `http://${outside.address}:8080/hush`)

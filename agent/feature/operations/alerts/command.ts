@@ -7,7 +7,7 @@ import type { ReceiverListing } from './shared/listing.ts'
 import { webhookFormats } from './webhook-formats.ts'
 
 /** Each of these flags sets the key of the same name in the receiver's Secret. */
-const plainFlags = ['webhook', 'format', 'heartbeat', 'every', 'mail', 'smtp', 'from', 'user', 'after'] as const
+const plainFlags = ['webhook', 'format', 'heartbeat', 'every', 'mail', 'smtp', 'from', 'user', 'tls', 'after'] as const
 /** Each of these flags names a file that contains the value of a key. */
 const fileFlags = {
   heartbeatFile: 'heartbeat',
@@ -50,6 +50,7 @@ const add: Subcommand<ReceiverFlags> = {
       .option('--from <address>', 'sender address (default: --user, or the first recipient)')
       .option('--user <name>', 'user name for the SMTP server')
       .option('--password-file <file>', 'file that contains the password for the SMTP server')
+      .option('--tls <mode>', 'required, or optional for an SMTP server without TLS or a valid certificate')
       .option('--ca-file <file>', "CA certificate for the server, if a public CA did not sign the server's certificate")
       .option('--after <duration>', 'how long a problem must last before an alert is sent (default: 1m)')
   },

@@ -3,6 +3,7 @@ import { jobFailed } from './applications/warnings.ts'
 import { deliver, greetingName } from './delivery.ts'
 import { notificationOf } from './notification.ts'
 import { parseReceiver } from './receiver.ts'
+import { alertRisks } from './risks.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
 import { detectFormat } from './webhook-formats.ts'
 
@@ -202,4 +203,16 @@ test.each<[Record<string, string>, string]>([
   expect(() => parseReceiver('a', { webhook: 'https://events.eu.pagerduty.com/v2/enqueue', ...settings })).toThrow(
     message,
   )
+})
+
+test.each<[Record<string, string>, boolean]>([
+  [{}, true],
+  [{ tls: 'required' }, false],
+  [{ tls: 'optional' }, false],
+  [{ smtp: 'localhost:2525' }, false],
+  [{ smtp: '127.evil.test' }, true],
+  [{ user: 'ann', password: 'hush' }, false],
+])('mail with %j is a risk: %p', (keys, isRisk) => {
+  const { risks } = alertRisks([parseReceiver('ops', { mail: 'ann@shop.test', smtp: 'mail.test', ...keys })])
+  expect(risks.some(({ code }) => code === 'mail-unverified')).toBe(isRisk)
 })

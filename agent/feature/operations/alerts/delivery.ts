@@ -11,7 +11,7 @@ import { hostOf, hostProxy, portOf } from '../../../../mesh/outbound/proxy.ts'
 import { type OutboundResponse, request } from '../../../../mesh/outbound/request.ts'
 import { filledTemplate, pagerDutyEvent } from './model/alert-event.ts'
 import { mailText, type Notification } from './notification.ts'
-import type { Mail, Receiver, Webhook } from './receiver.ts'
+import { hasImplicitTls, isVerified, type Mail, type Receiver, type Webhook } from './receiver.ts'
 import { type WebhookRequest, webhookRequest } from './webhook-formats.ts'
 
 /** Without a problem, the message has arrived. */
@@ -34,7 +34,7 @@ export function deliver({ way }: Receiver, message: Notification): Promise<Outco
 }
 
 /** Why this node cannot connect to the receiver. It sends nothing. */
-export async function connectionProblem({ way }: Receiver): Promise<string | undefined> {
+export async function connectionProblem({ way }: Pick<Receiver, 'way'>): Promise<string | undefined> {
   // A proxy may refuse a tunnel and still pass a request on.
   if (way.kind !== 'mail' && hostProxy(way.url)) return undefined
   const [host, port] = way.kind === 'mail' ? [hostOf(way.server), mailPort(way)] : [hostOf(way.url), portOf(way.url)]
@@ -120,18 +120,17 @@ export function greetingName(host: string, from: string): string {
   return domainToASCII(name) || host
 }
 
-async function mail({ to, from, server, login, caPem }: Mail, message: Notification): Promise<Outcome> {
+async function transportOf(way: Mail) {
+  const { from, server, login, caPem } = way
   const { createTransport } = await import('nodemailer')
-  const secure = server.protocol === 'smtps:' || server.port === '465'
-  // A password goes only to a server that proves its name. A relay that asks for none is taken as mail servers take each other.
-  const isStrict = secure || login !== undefined || caPem !== undefined
+  const isStrict = isVerified(way)
   const [host, port] = [hostOf(server), mailPort({ server, login })]
-  const transport = createTransport({
+  return createTransport({
     host,
     port,
     getSocket: (_options: unknown, done: (error: Error | null, opened?: { connection: Socket }) => void) =>
       void connectTo(host, port, AbortSignal.timeout(connectMs)).then((connection) => done(null, { connection }), done),
-    secure,
+    secure: hasImplicitTls(way),
     name: greetingName(hostname(), from),
     auth: login,
     requireTLS: isStrict,
@@ -140,6 +139,25 @@ async function mail({ to, from, server, login, caPem }: Mail, message: Notificat
     greetingTimeout: connectMs,
     socketTimeout: 2 * connectMs,
   })
+}
+
+/** Why a mail server that responds cannot be verified. It sends no mail. */
+export async function tlsProblem(way: Mail): Promise<string | undefined> {
+  const transport = await transportOf({ ...way, tls: 'required' })
+  try {
+    if (await connectionProblem({ way })) return undefined
+    await within(connectMs, transport.verify(), () => new Error('the server responds too slowly'))
+    return undefined
+  } catch (error) {
+    return printable((error as Error).message.split('\n')[0]!)
+  } finally {
+    transport.close()
+  }
+}
+
+async function mail(way: Mail, message: Notification): Promise<Outcome> {
+  const { to, from, server } = way
+  const transport = await transportOf(way)
   try {
     const sent = transport.sendMail({
       from,

@@ -22,6 +22,8 @@ export interface Mail {
   /** `smtp:` or `smtps:`. */
   server: URL
   login?: { user: string; pass: string }
+  /** Undefined if nobody has chosen. */
+  tls?: 'required' | 'optional'
   caPem?: string
 }
 
@@ -47,6 +49,7 @@ export function parseReceiver(name: string, data: Readonly<Record<string, string
     from,
     user,
     password,
+    tls,
     'ca.crt': caPem,
     after: afterMs,
   } = receiverSchema.read(data)
@@ -70,8 +73,18 @@ export function parseReceiver(name: string, data: Readonly<Record<string, string
   const [to, server] = [mail!, smtp!]
   const sender = from ?? (user?.includes('@') ? user : to[0]!)
   const login = user && password ? { user, pass: password } : undefined
-  return { name, afterMs, way: { kind: 'mail', to, from: sender, server, login, caPem } }
+  return { name, afterMs, way: { kind: 'mail', to, from: sender, server, login, tls, caPem } }
 }
+
+export const hasImplicitTls = ({ server }: Mail): boolean => server.protocol === 'smtps:' || server.port === '465'
+
+/** Whether the server must use TLS with a valid certificate. A password goes to no other server. */
+export const isVerified = (mail: Mail): boolean =>
+  hasImplicitTls(mail) || mail.login !== undefined || mail.caPem !== undefined || mail.tls === 'required'
+
+/** Whether mail would cross the network to an unverified server, although nobody has asked for that. */
+export const isExposed = (way: Receiver['way']): way is Mail =>
+  way.kind === 'mail' && !way.tls && !isVerified(way) && !/^(localhost|127\.[\d.]+|\[::1\])$/.test(way.server.hostname)
 
 /** Where it goes, without what is secret. */
 export function targetOf({ way }: Receiver): string {

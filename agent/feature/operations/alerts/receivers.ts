@@ -6,7 +6,7 @@ import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { decodeSecretData } from '../../../framework/settings.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { receiverInvalid } from './model/warnings.ts'
-import { parseReceiver, type Receiver } from './receiver.ts'
+import { isExposed, parseReceiver, type Receiver } from './receiver.ts'
 import { receiverSecrets } from './settings.ts'
 
 const { namespace, type, prefix } = receiverSecrets
@@ -26,11 +26,27 @@ export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[];
   return { receivers, warnings }
 }
 
-export async function addReceiver(client: Client, name: string, settings: Record<string, string>): Promise<void> {
+/** With `requiresTls`, the choice is stored in the receiver, so that turning on the safeguards silences no existing one. */
+export async function addReceiver(
+  client: Client,
+  name: string,
+  given: Record<string, string>,
+  requiresTls: boolean,
+): Promise<void> {
   if (!/^[a-z0-9-]{1,63}$/.test(name) || name.endsWith('-')) {
     throw new AdminRefusal(`${name}: a receiver's name must consist of lower-case letters, digits and '-'`)
   }
-  parseReceiver(name, settings)
+  const { way } = parseReceiver(name, given)
+  const settings = { ...given }
+  if (requiresTls && isExposed(way)) {
+    settings.tls = 'required'
+    // Otherwise the mistake would show only when the first alert is lost.
+    const problem = await (await import('./delivery.ts')).tlsProblem(way)
+    if (problem)
+      throw new AdminRefusal(
+        `${way.server.host} cannot be verified (${problem}): run skein notify add with --ca-file, or with --tls optional if you trust the network`,
+      )
+  }
   try {
     await client.resource(secrets, namespace).create({ metadata: { name: prefix + name }, type, stringData: settings })
   } catch (error) {

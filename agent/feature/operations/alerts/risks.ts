@@ -1,5 +1,5 @@
 import { defineRisk, type RiskFindings } from '../../../framework/warning.ts'
-import type { Receiver } from './receiver.ts'
+import { isExposed, type Receiver } from './receiver.ts'
 
 export const noAlertDestination = defineRisk(
   {
@@ -19,12 +19,22 @@ export const noHeartbeat = defineRisk(
   () => ({ text: 'nobody is notified if all servers fail at once, because no heartbeat is sent' }),
 )
 
+export const mailUnverified = defineRisk(
+  {
+    code: 'mail-unverified',
+    summary: 'An email receiver sends alerts to a server whose certificate is not verified.',
+    remedy: 'Remove the receiver, add it again with --tls required, and test it.',
+  },
+  (name: string) => ({ subject: name, text: `others on the network could read the alerts for the receiver ${name}` }),
+)
+
 export function alertRisks(receivers: readonly Receiver[]): RiskFindings {
   const heartbeats = receivers.filter(({ way }) => way.kind === 'heartbeat').length
   return {
     risks: [
       ...(receivers.length > heartbeats ? [] : [noAlertDestination()]),
       ...(heartbeats > 0 ? [] : [noHeartbeat()]),
+      ...receivers.flatMap(({ name, way }) => (isExposed(way) ? mailUnverified(name) : [])),
     ],
   }
 }

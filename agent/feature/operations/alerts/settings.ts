@@ -21,7 +21,7 @@ export const receiverSecrets = { namespace: settingsNamespace, type: 'skein.loca
 const keysOf = {
   webhook: ['webhook', 'format', 'routing-key', 'template', 'token', 'ca.crt', 'after'],
   heartbeat: ['heartbeat', 'token', 'ca.crt', 'every'],
-  mail: ['mail', 'smtp', 'from', 'user', 'password', 'ca.crt', 'after'],
+  mail: ['mail', 'smtp', 'from', 'user', 'password', 'tls', 'ca.crt', 'after'],
 }
 
 const expectedServer = 'expected HOST[:PORT] or smtps://HOST[:PORT]; give the user and password separately'
@@ -74,6 +74,10 @@ export const receiverSchema = new SettingsSchema({
         return isServer && !url.username && !url.password && !url.search ? url : reject(expectedServer)
       },
     },
+    tls: {
+      parse: (text, reject) =>
+        text === 'required' || text === 'optional' ? text : reject('expected required or optional'),
+    },
     from: {
       parse: (text, reject) => (isMailAddress(text) ? text : reject('expected an address such as ann@example.org')),
     },
@@ -116,6 +120,8 @@ function checkCombination(data: SettingsData, reject: (key: string, message: str
   )
     reject('webhook', 'expected a Telegram URL that ends with /sendMessage?chat_id=ID')
   if (kind !== 'mail') return
+  if (data.tls?.trim() === 'optional' && (has('user') || has('ca.crt') || /^\s*smtps:|:465\s*$/.test(data.smtp ?? '')))
+    reject('tls', 'tls: expected required, because a login, a CA and implicit TLS need a valid certificate')
   if (!has('smtp')) reject('smtp', `smtp: ${expectedServer}`)
   if (has('user') !== has('password'))
     reject(has('user') ? 'password' : 'user', 'user and password must be given together')
@@ -164,6 +170,7 @@ export const state = (): Declaration[] => [
       token: 'Sent to the webhook as `Authorization: Bearer`.',
       mail: 'The email addresses of the recipients.',
       smtp: 'The mail server as `HOST[:PORT]`. The default port is 587 with a login and 25 without. Use `smtps://HOST` or port 465 for implicit TLS.',
+      tls: 'With `required`, mail goes only to a server with a valid certificate. With `optional` or without this key, a server without a login or `ca.crt` is not verified. Releases up to 0.5.0 refuse this key.',
       from: 'The email address of the sender.',
       user: 'The SMTP login. Skein sends it only over TLS, to a server with a valid certificate.',
       password: 'The password for `user`.',

@@ -10,6 +10,7 @@ import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Feature, RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import { hasSafeguards } from '../../../framework/settings.ts'
 import { volumeMetrics } from '../../../worker/volume/volume-metrics.ts'
 import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
@@ -163,7 +164,9 @@ export async function start({
       handle(unacknowledgeCall, async (selector) =>
         (await import('./acknowledge.ts')).unacknowledge(sources, selector),
       ),
-      handle(addReceiverCall, ({ name, settings }) => addReceiver(client, name, settings)),
+      handle(addReceiverCall, ({ name, settings }) =>
+        addReceiver(client, name, settings, hasSafeguards(localApi.registry.view())),
+      ),
       handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
       handle(testReceiverCall, async ({ name }) => {
         if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)
