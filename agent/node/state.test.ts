@@ -23,6 +23,7 @@ const forAll = [
   'kube-system/skein-pool-addresses',
   'kube-system/skein-port-mapping',
   'kube-system/skein-reboot',
+  'kube-system/skein-safeguards',
   'kube-system/skein-upgrade',
 ]
 const forIngress = [

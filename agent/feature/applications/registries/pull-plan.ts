@@ -8,8 +8,16 @@ export interface PlannedEndpoint extends Endpoint, HostConfig {
   isImplicit: boolean
 }
 
-/** The endpoints for the images of one registry, in the order in which they are tried. A plan with a `fault` must not be used. Pure. */
-export function planPull({ mirrors, configs }: Registries, host: string, usesOnlyMirrors: boolean): PlannedEndpoint[] {
+/**
+ * The endpoints for the images of one registry, in the order in which they are tried. A plan with a `fault` must not be used. Pure.
+ * @param limitsLogin keeps the login under `*` from a registry that only the pod names
+ */
+export function planPull(
+  { mirrors, configs }: Registries,
+  host: string,
+  usesOnlyMirrors: boolean,
+  limitsLogin = false,
+): PlannedEndpoint[] {
   const own = parseEndpoint(host)!
   const mirror = mirrors.get(registryName(host)) ?? mirrors.get('*')
   const { endpoints = [], rewrites = [], fault } = mirror ?? {}
@@ -17,9 +25,14 @@ export function planPull({ mirrors, configs }: Registries, host: string, usesOnl
   const fallsBack = !(mirror && usesOnlyMirrors) && !endpoints.some(({ url }) => url === own.url)
   return [...endpoints, ...(fallsBack ? [own] : [])].map((endpoint) => {
     const name = registryName(endpoint.host)
+    const named = configs.get(name) ?? configs.get(name.replace(/:443$/, ''))
+    const isListed =
+      mirrors.has(name) ||
+      [...mirrors.values()].some((one) => one.endpoints?.some(({ host }) => host === endpoint.host))
     return {
       ...endpoint,
-      ...(configs.get(name) ?? configs.get(name.replace(/:443$/, '')) ?? configs.get('*')),
+      ...(named ?? configs.get('*')),
+      ...(limitsLogin && !named && !isListed && { credentials: undefined }),
       rewrites: endpoint.url === own.url ? [] : rewrites,
       isImplicit: endpoint === own,
     }

@@ -15,7 +15,7 @@ export const profileKeys: StoreKeys = {
 const ofUsers = <T extends KubernetesObject>(binding: T): T | undefined =>
   binding.metadata?.name?.startsWith('skein:user:') ? binding : undefined
 
-const safeguardsSchema = new SettingsSchema({
+export const safeguardsSchema = new SettingsSchema({
   keys: {
     enabled: {
       default: 'false',
@@ -28,6 +28,7 @@ const safeguardsSchema = new SettingsSchema({
 export const state = (): Declaration[] => [
   profileKeys,
   configMapSettings(safeguardsConfigMap, safeguardsSchema, {
+    edge: 'all',
     about: 'Turns on the [safeguards](security.md#safeguards-of-new-clusters) in an upgraded cluster.',
     // A new cluster would otherwise start with another value.
     exportedData: (data) => ({ enabled: 'false', ...data }),
