@@ -244,18 +244,17 @@ async function remove(
   const unknown = new AdminRefusal(`no node is named ${name}: skein node list shows them`)
   const isKnown = (membership.nodeNamed(name) ?? membership.awaitedNamed(name)) !== undefined
   if (isKnown) await assertWritable(sources)
-  const end = async (): Promise<string[]> => {
-    if (isKnown && !isForced) await assertHasNoData(sources.running, name)
-    const member = await membership.change(`node ${name} is removed`, () =>
-      removeMember(membership, name, { keyring: sources.liveKeyring.current, nowMs: mesh.clock.nowMs() }),
-    )
-    if (member === undefined) throw unknown
-    return []
+  const message = `node ${name} is removed`
+  const attempt = () => {
+    const found = removeMember(membership, name, { keyring: sources.liveKeyring.current, nowMs: mesh.clock.nowMs() })
+    if (found.value === undefined) throw unknown
+    return found
   }
-  const isPending = () =>
-    knownVoters(mesh.links.self, mesh.consensus.status.configuration, mesh.remembered).some(
-      (key) => membership.member(key) === undefined,
-    )
   // A stolen server must not have to wait for its turn.
-  return isForced || !isKnown ? end() : removeInTurn({ isPending }, end)
+  if (isForced || !isKnown) return membership.change(message, attempt).then(() => [])
+  const voters = () => knownVoters(mesh.links.self, mesh.consensus.status.configuration, mesh.remembered)
+  const onCheck = (listener: () => void) => mesh.consensus.onCheck(listener)
+  return removeInTurn({ membership, voters, onCheck }, message, () =>
+    assertHasNoData(sources.running, name).then(() => attempt),
+  )
 }

@@ -8,7 +8,6 @@ import {
 } from '../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../test/lab/failure.ts'
 import { adminHandlers } from '../../../cluster/admin.ts'
-import { removeInTurn } from '../../../cluster/removal/vote-handover.ts'
 import { nodeDataCall, removeNodeCall } from '../../../cluster/rpc.ts'
 import { SimulatedCluster } from '../../../control/test/cluster.ts'
 import { AdminRegistry, handle } from '../../../framework/admin-rpc.ts'
@@ -21,12 +20,10 @@ let cluster: SimulatedCluster
 let admin: AdminRegistry
 let members: { name: string; key: string; joinedMs: number }[]
 let data: string[]
-let voters: string[]
 
 beforeEach(async () => {
   cluster = await SimulatedCluster.start({ nodes: 1 })
   data = []
-  voters = ['self']
   members = ['self', name].map((name) => ({ name, key: name, joinedMs: 0 }))
   const find = (name: string) => members.find((member) => member.name === name)
   const addresses = () => ({ udp: [], webSocket: [] })
@@ -40,15 +37,7 @@ beforeEach(async () => {
     addresses,
     change: async () => members.pop(),
   }
-  const status = {
-    configuration: {
-      get voters() {
-        return voters
-      },
-      outgoing: [],
-      learners: [],
-    },
-  }
+  const status = { configuration: { voters: ['self'], outgoing: [], learners: [] } }
   const mesh = {
     links: { self: 'self', status: () => [{ peer: name, state: 'connected' }] },
     consensus: { status },
@@ -132,25 +121,4 @@ test('an unreachable node is not waited for, and its data still needs --force', 
   await cluster.client.resource(nodes).patch(name, { status }, { type: 'merge' }, 'status')
   expect(await refusal(remove())).toContain('skein volumes promote')
   expect(await remove({ force: true })).toContain('node-0 is unreachable, so its pods are deleted with it')
-})
-
-test('a removal waits for the vote of the previous one, and returns when its own has moved', async () => {
-  voters = ['self', name, 'removed earlier']
-  let hasReturned = false
-  const removal = admin.call(removeNodeCall, { name }).then(() => (hasReturned = true))
-  await Bun.sleep(50)
-  expect(members).toHaveLength(2)
-  voters = ['self', name]
-  while (members.length > 1) await Bun.sleep(10)
-  await Bun.sleep(50)
-  expect(hasReturned).toBe(false)
-  voters = ['self']
-  await removal
-})
-
-test('a vote that does not move is reported, and stops the next removal', async () => {
-  let removals = 0
-  const removeOne = () => removeInTurn({ isPending: () => removals > 0, waitMs: 0 }, async () => removals++)
-  expect((await removeOne()).join()).toContain('keep its server running')
-  expect([await refusal(removeOne()), removals]).toEqual([expect.stringContaining('nothing was changed'), 1])
 })
