@@ -130,7 +130,7 @@ export const command: CommandGroup = {
     steering(
       'resume-reboots',
       'continue the automatic reboots after one has failed',
-      'The failed server takes pods again, unless you had cordoned it, and the reboots continue.',
+      'When the failed server is healthy, it takes pods again, unless you had cordoned it, and the reboots continue.',
     ),
     steering('abort', 'end the rollout', 'The rollout ends, and upgraded nodes keep the new release.'),
     steering('rollback', 'return all nodes to their previous executable', 'The nodes go back one at a time.'),

@@ -86,9 +86,25 @@ test.each([false, true])('resume-reboots ends only a failed reboot (cordoned bef
   await run(2, first)
   expect(await resumeReboots(second.context).catch(String)).toContain('no automatic reboot has failed')
   await run(8, first, second)
+  first.context.health = async () => healthy
   await resumeReboots(second.context)
-  await run(6, first, second)
+  await run(8, first, second)
   expect([rebooted, await cordons(), failure()]).toEqual([[0, 1], unschedulable ? '100' : '000', undefined])
+})
+
+test('resume-reboots does not uncordon a server that is still unhealthy', async () => {
+  const [first, second] = [server(0), server(1)]
+  first.context.health = async () => ({ ...healthy, ready: false })
+  await run(10, first, second)
+  await resumeReboots(second.context)
+  await run(8, first, second)
+  expect([rebooted, await cordons(), failure()]).toEqual([[0], '100', expect.stringContaining('not ready')])
+  const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] }
+  await cluster.client.resource(nodes).patch('node-0', { status }, { type: 'merge' }, 'status')
+  expect(await resumeReboots(second.context).catch(String)).toContain('node-0 is not Ready')
+  await cluster.client.resource(nodes).delete('node-0')
+  await resumeReboots(second.context)
+  expect(failure()).toBeUndefined()
 })
 
 test('a server that does not return stops the others', async () => {
