@@ -15,6 +15,7 @@ export const failover = defineFeature({
   name: 'failover',
   neededFor: 'serving',
   state: () => import('./settings.ts'),
+  admission: () => import('./forced-deletion.ts'),
   commands: [
     {
       name: 'failover',
