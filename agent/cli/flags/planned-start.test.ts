@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { dataDirectoryAt } from '../../framework/data-directory.ts'
 import { checkedOptions } from './node-settings.ts'
-import { assertFitsRole } from './planned-start.ts'
+import { assertFitsRole, plannedStart } from './planned-start.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-planned-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -20,4 +20,9 @@ test.each([
   await Bun.write(directory.roster, '{}')
   await check({})
   await expect(check({ [key]: value })).rejects.toThrow(`--${key} has no effect on an edge node`)
+})
+
+test('--replace without a token creates no cluster', async () => {
+  const options = checkedOptions([], new Map([['data-dir', join(root, 'replacement')]]))
+  await expect(plannedStart({ ...options, join: { ...options.join, replace: true } })).rejects.toThrow('second cluster')
 })

@@ -19,6 +19,11 @@ export async function plannedStart(
 ): Promise<{ mode: StartMode; assignment?: NodeAssignment }> {
   const mode = await plannedStartMode(options)
   await assertFitsRole(own)
+  if (mode === 'creates' && options.join.replace)
+    throw new CommandError(
+      '--replace needs a join token, and without one this server would create a second cluster: add --join TOKEN, or use an executable from skein pack',
+      usageStatus,
+    )
   if (mode === 'creates') checkedFirstAssignment(options)
   if (mode !== 'resumes') return { mode }
   const assignment = await readAssignment(dataDirectoryAt(options.dataDirectory).assignment)
