@@ -30,7 +30,7 @@ import { isFrozen } from './pod-freeze.ts'
 import { Prober } from './probe/prober.ts'
 import { readinessCheck } from './readiness.ts'
 import { DatabaseRepair } from './repair/database-repair.ts'
-import { linkRuntimeSocket } from './runtime/add-ons.ts'
+import { linkRuntimeSocket, policyBypass } from './runtime/add-ons.ts'
 import { PodCgroups } from './runtime/cgroup.ts'
 import { defaultProviderDirectory } from './runtime/flags.ts'
 import type { VersionResponse } from './runtime/generated/cri/api_pb.ts'
@@ -198,6 +198,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     podStatus: options.podStatus ?? (() => {}),
     containerCrashed: options.containerCrashed,
     policiesStand: options.policiesStand ?? (async () => {}),
+    policyBypass: (podIps) => policyBypass(options.cniConfiguration, options.podCidr, podIps),
     creation: new CreationQueue(parallelCreations),
     shims: new SharedShims(connection, runtime.containerd !== undefined),
   }

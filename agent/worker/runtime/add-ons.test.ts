@@ -1,8 +1,8 @@
 import { expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { runtimeclasses } from '../../../api/schema/generated/resources.ts'
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { configmaps, events, runtimeclasses } from '../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { until } from '../../../test/lab/until.ts'
 import { mount, shareMounts } from '../host/mount.ts'
@@ -10,9 +10,9 @@ import { Images } from '../image/images.ts'
 import { pauseImage } from '../oci/pause-image.ts'
 import { testOnNode } from '../test/namespace.ts'
 import { stateDirectoryOf } from '../test/node.ts'
-import { inPhase, shell } from '../test/pod.ts'
+import { inPhase, shell, statusOf } from '../test/pod.ts'
 import { KubeletLayout } from '../volume/kubelet-layout.ts'
-import { cniWarnings, linkRuntimeSocket, unlinkRuntimeSocket } from './add-ons.ts'
+import { cniWarnings, linkRuntimeSocket, policyBypass, unlinkRuntimeSocket } from './add-ons.ts'
 import { connectRuntime, containerdHeaders } from './connection.ts'
 import { runtimeFlags } from './flags.ts'
 
@@ -40,6 +40,33 @@ testOnNode('what add-ons and registries expect of a node', import.meta.path, { i
     expect(['/opt/ADD', '/opt/wrapped'].map(existsSync)).toEqual([true, true])
     const queues = await Bun.$`tc qdisc`.text()
     for (const rate of ['20Mbit', '30Mbit']) expect(queues).toContain(`rate ${rate}`)
+  })
+
+  test('with the safeguards, a replacing CNI configuration that bypasses NetworkPolicies starts no container', async () => {
+    const [own, other] = ['10-skein', '00-other'].map((name) => join(node.directory, `cni/${name}.conflist`))
+    const { plugins, ...list } = JSON.parse(readFileSync(own!, 'utf8'))
+    /** containerd reads a changed directory with a delay, which a new pod's address shows. */
+    const podIn = async (prefix: string, rangeStart: string, subnet: string) => {
+      const ipam = { ...plugins[0].ipam, ranges: [[{ subnet, rangeStart }]] }
+      writeFileSync(other!, JSON.stringify({ ...list, name: prefix, plugins: [{ ...plugins[0], ipam }] }))
+      for (let index = 0; ; index++) {
+        await node.createPod(`${prefix}-${index}`, sleeper)
+        const pod = await node.podWhen(`${prefix}-${index}`, ({ status }) => status?.podIP !== undefined)
+        if (pod.status!.podIP!.startsWith(rangeStart.slice(0, -1))) return pod
+      }
+    }
+    await node.podWhen((await podIn('warned', '10.143.0.200', '10.143.0.0/24')).metadata!.name!, inPhase('Running'))
+    await until('the event', async () =>
+      (await node.client.resource(events).list()).items.some(({ reason }) => reason === 'NetworkPolicyBypassed'),
+    )
+    const safeguards = { metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } }
+    await node.client.resource(configmaps, 'kube-system').create(safeguards)
+    await node.createPod('refused', sleeper)
+    await node.podWhen('refused', (pod) => statusOf(pod)?.state?.waiting?.message?.includes('spec.podCIDR'))
+    await node.podWhen((await podIn('routed', '10.142.7.200', '10.142.7.0/24')).metadata!.name!, inPhase('Running'))
+    expect(policyBypass(dirname(own!), '10.142.7.0/24', ['10.142.7.199'])).toContain('no route')
+    rmSync(other!)
+    await node.remove('refused')
   })
 
   test.each(['nvidia', 'nvidia=relative', 'runc=/bin/crun', 'a=/a,a=/b'])('the handler %s is refused', (text) => {

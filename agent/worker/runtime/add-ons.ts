@@ -1,9 +1,10 @@
 /** How add-ons find and extend the embedded runtime. */
 
-import { mkdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Warning } from '../../framework/warning.ts'
+import { addressOf, contains, familyOfText, parseCidr } from '../../network/address/address.ts'
 import { cniAddOnUnused } from './warnings.ts'
 
 /**
@@ -35,4 +36,24 @@ export function cniWarnings(pods: readonly Pod[], cniDirectory: string): Warning
     if (directories.length === 0 || directories.includes(cniDirectory)) return []
     return cniAddOnUnused({ pod: `${metadata!.namespace}/${metadata!.name}`, directory: directories[0]! })
   })
+}
+
+/**
+ * Why NetworkPolicies would miss a pod that an add-on's CNI configuration has connected. They filter the node's pod range
+ * where the host forwards it, so the pod needs an address from that range and its own link to the host.
+ */
+export function policyBypass(cniDirectory: string, podCidr: string, podIps: readonly string[]): string | undefined {
+  const files = existsSync(cniDirectory) ? readdirSync(cniDirectory) : []
+  const [used] = files.filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
+  const ip = podIps.find((one) => familyOfText(one) === 'IPv4')
+  if (used === undefined || used === '10-skein.conflist' || !ip || familyOfText(podCidr) !== 'IPv4') return undefined
+  const effect = `NetworkPolicies cannot apply, because the CNI configuration ${used}`
+  if (!contains(parseCidr(podCidr), addressOf(ip)))
+    return `${effect} gave this pod the address ${ip}: let it use the Node's spec.podCIDR, ${podCidr}`
+  const destination = Buffer.from(addressOf(ip)).reverse().toString('hex').toUpperCase()
+  const routes = readFileSync('/proc/net/route', 'utf8')
+    .split('\n')
+    .map((line) => line.split('\t'))
+  const isRouted = routes.some((fields) => fields[1] === destination && fields[7] === 'FFFFFFFF')
+  return isRouted ? undefined : `${effect} gave the host no route to ${ip}/32: chain it after the plugin ptp`
 }

@@ -82,6 +82,8 @@ export interface WorkerContext {
   containerCrashed?(pod: Pod, container: ContainerState): void
   /** See WorkerOptions. */
   policiesStand(pod: Pod): Promise<void>
+  /** Why NetworkPolicies would miss a pod with these addresses. */
+  policyBypass?(podIps: readonly string[]): string | undefined
   /** Limits how many sandboxes and containers are created concurrently. */
   creation: CreationQueue
   shims: SharedShims
