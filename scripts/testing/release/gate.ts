@@ -17,14 +17,14 @@ export interface GatePart {
 
 /** The rounds to play of each seed. With the situations and the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
 const drillRounds: Record<number, number[]> = {
-  19: [1, 3, 16],
-  41: [1, 37, 77],
-  58: [1, 3, 14],
-  82: [1, 19, 29],
-  1037: [1, 21, 2],
-  1167: [1, 22, 5],
-  1183: [1, 126, 3],
-  1375: [1, 42, 174],
+  19: [1, 11, 18],
+  41: [1, 4, 53],
+  58: [1, 6, 4],
+  82: [1, 42, 30],
+  1037: [1, 7, 52, 5],
+  1167: [1, 100, 2],
+  1183: [1, 3, 90],
+  1375: [1, 118, 3],
 }
 
 const test = (path: string, minutes: number): Step => longStep(path, { minutes })
@@ -76,7 +76,7 @@ export const longGate: readonly GatePart[] = [
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
-      { ...drill(['100057', [1, 117, 130]]), minutes: 10 },
+      { ...drill(['100057', [1, 72, 42]]), minutes: 10 },
     ],
   },
   {
