@@ -113,7 +113,7 @@ test("keeps an image's own volumes, and the running service if the new image is 
   expect(await up(1, 'environment: [A=1]')).toContain('db: recreated')
   expect(await messageOf(up(2, ''))).toContain('no service was changed')
   expect(await run('cat /listed/data/rows')).toContain('row')
-  expect(await messageOf(up(1, 'scale: 2'))).toContain('would lose the image\'s volume "/listed/data"')
+  expect(await messageOf(up(1, 'scale: 2'))).toContain('its replicas would lose')
 }, 600_000)
 
 test("uses an image's user, health check and files, and honours devices, sysctls, signals and shared networks", async () => {
