@@ -45,6 +45,15 @@ if (process.argv0 === 'skein-responder') {
   process.exit(0)
 }
 
+if (process.argv0 === 'skein-fs-group') {
+  const { applyFsGroup } = await import('./worker/volume/filesystem/fs-group.ts')
+  await applyFsGroup(process.argv[2]!, Number(process.argv[3]), process.argv[4]).catch(({ message }: Error) => {
+    write(2, message)
+    process.exit(1)
+  })
+  process.exit(0)
+}
+
 const words = commandLine()
 // Here, and not in the command: what a node loads would be loaded twice.
 if (words[0] === 'start') restartWithRuntimeSettings()

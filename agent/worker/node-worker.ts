@@ -88,8 +88,17 @@ export class NodeWorker implements Worker {
     )
     const { earlyPurges } = diskSpace
     this.#earlyPurges = earlyPurges
-    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options), diskSpace)
     const { dataDirectory, podManifestPath } = options
+    this.#staticPods = podManifestPath
+      ? new StaticPods(
+          parts,
+          this.#podWorkers,
+          podInformer,
+          podManifestPath,
+          join(stateDirectory, 'built-in-pods.json'),
+        )
+      : undefined
+    this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options), diskSpace, this.#staticPods)
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, podInformer, diskSpace, refresh)
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.#repair)
@@ -111,9 +120,6 @@ export class NodeWorker implements Worker {
       this.#eviction,
       ...companions(given, this.#podWorkers, this.#repair),
     ]
-    this.#staticPods = podManifestPath
-      ? new StaticPods(parts, this.#podWorkers, podInformer, podManifestPath)
-      : undefined
     this.podStreams = {
       ...localPodStreams(runtime.connection, this.#podWorkers, { execs, clock: options.clock }),
       nodePage: (_, path) => (path.startsWith(imageFilePath) && this.#images.integrity?.file(path)) || pages.page(path),

@@ -14,6 +14,7 @@ import { openRuntime, type RuntimeOptions } from './runtime/open-runtime.ts'
 import { removeWithTask } from './runtime/orphaned-task.ts'
 import { killRuntime } from './runtime/runtime-processes.ts'
 import { runtimeSocketOf, stateDirectoryOf } from './runtime/state-directory.ts'
+import { ShareMounts } from './volume/share-mounts.ts'
 
 export interface RemoveWorkerOptions extends RuntimeOptions {
   dataDirectory: string
@@ -48,7 +49,8 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
     })
     facts = runtime.facts
     try {
-      if (options.isGraceful) await stopContainers(runtime.connection)
+      await stopShareClients(runtime.connection, join(dataDirectory, 'kubelet'), options.isGraceful)
+      if (options.isGraceful) await stopContainers(runtime.connection, () => true, true)
       await removeSandboxes(runtime.connection)
     } finally {
       await runtime.close(true)
@@ -71,12 +73,29 @@ export async function removeWorker(options: RemoveWorkerOptions): Promise<void> 
   await removeState(stateDirectory)
 }
 
+/** They go first, because they need their file servers in order to stop. */
+async function stopShareClients(connection: RuntimeConnection, kubelet: string, isGraceful?: boolean): Promise<void> {
+  const shares = new ShareMounts(existsSync(kubelet) ? realpathSync(kubelet) : kubelet)
+  const uids = [...new Set(shares.list().map(({ uid }) => uid))]
+  if (uids.length === 0) return
+  const stopped = stopContainers(connection, (uid) => uids.includes(uid), isGraceful).then(() => true)
+  while (!(await Promise.race([stopped, Bun.sleep(1000)])))
+    await Promise.all(uids.map((uid) => shares.abortIfSilent(uid)))
+  await Promise.all(uids.map((uid) => shares.release(uid)))
+}
+
 /** A container that fails to stop is killed with its sandbox. */
-async function stopContainers({ runtime }: RuntimeConnection): Promise<void> {
-  const { containers } = await runtime.listContainers({}, { timeoutMs: removalTimeoutMs })
+async function stopContainers(
+  { runtime }: RuntimeConnection,
+  isMeant: (podUid: string) => boolean,
+  isGraceful = false,
+): Promise<void> {
+  const all = await runtime.listContainers({}, { timeoutMs: removalTimeoutMs })
+  const containers = all.containers.filter(({ labels }) => isMeant(labels['io.kubernetes.pod.uid'] ?? ''))
   await Promise.allSettled(
     containers.map(async ({ id: containerId, annotations }) => {
-      const seconds = Math.min(Number(annotations['io.kubernetes.pod.terminationGracePeriod'] ?? 30), maxGraceSeconds)
+      const ownSeconds = Number(annotations['io.kubernetes.pod.terminationGracePeriod'] ?? 30)
+      const seconds = isGraceful ? Math.min(ownSeconds, maxGraceSeconds) : 0
       await runtime.stopContainer(
         { containerId, timeout: BigInt(seconds) },
         { timeoutMs: seconds * 1000 + removalTimeoutMs },

@@ -4,7 +4,9 @@ import type { Threshold } from './model/eviction-thresholds.ts'
 import type { WorkerContext } from './pod/context/worker-context.ts'
 import type { PodWorker } from './pod/pod-worker.ts'
 import { killAndUnmount, PodSuspension } from './shutdown/pod-suspension.ts'
+import type { StaticPods } from './static/static-pods.ts'
 import type { VolumeProvider } from './volume/replicated/replicated-mounts.ts'
+import type { ShareMounts } from './volume/share-mounts.ts'
 import { retryMounts, userOf, type VolumeUser } from './volume-users.ts'
 
 /** The pods of this node that use `copied` or `mirrored` volumes, by the volume's name. */
@@ -12,6 +14,9 @@ export interface ReplicatedUsers {
   readonly evictionThresholds: readonly Threshold[]
   readonly diskSpace?: DiskSpaceOwner
   readonly shutdown: PodSuspension
+  readonly shares: ShareMounts
+  /** Absent if this node cannot run a file server. */
+  readonly fileServers?: Pick<StaticPods, 'builtIn' | 'setBuiltIn'>
   provide(provider: VolumeProvider): void
   /** Also counts pods that have no processes yet. */
   isUsed(volume: string): boolean
@@ -27,6 +32,7 @@ export function replicatedUsers(
   all: () => PodWorker[],
   evictionThresholds: readonly Threshold[],
   diskSpace: DiskSpaceOwner,
+  staticPods: StaticPods | undefined,
 ): ReplicatedUsers {
   const { volumes, clock } = parts
   const mounts = volumes.drivers.replicated
@@ -35,6 +41,8 @@ export function replicatedUsers(
     evictionThresholds,
     diskSpace,
     shutdown: new PodSuspension(parts, all),
+    shares: volumes.drivers.shares,
+    fileServers: parts.hasOwnRuntime ? staticPods : undefined,
     provide(provider) {
       mounts.provider = provider
     },

@@ -1,13 +1,17 @@
 import { ApiError } from '../object/api-error.ts'
+import { provisionsFolders } from '../object/local-path.ts'
 import {
+  isForManyNodes,
   type ReplicatedVolume,
   replicatedVolumes,
+  sharedAnnotation,
   siteOwnerAnnotation,
   siteOwnerUser,
   volumeDriver,
+  volumeSupportAnnotation,
 } from '../object/volume-kind.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../resource/admission.ts'
-import { storageclasses } from '../schema/generated/resources.ts'
+import { nodes, storageclasses } from '../schema/generated/resources.ts'
 import type { PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
 
 const crdName = `${replicatedVolumes.resource}.${replicatedVolumes.group}`
@@ -20,6 +24,7 @@ export const replicatedVolumeRules: AdmissionPlugin = {
     protectSiteState(request)
     if (context.isTrusted) return
     if (definition.resource === 'persistentvolumeclaims' && operation === 'CREATE') warnAboutClaim(request)
+    if (definition.resource === 'persistentvolumeclaims') warnAboutSharing(request)
     const refusal = refusalOf(request)
     if (refusal) throw new ApiError(403, 'Forbidden', refusal)
   },
@@ -66,6 +71,8 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
   // Skein adds the field only to a `copied` volume, and only after it has raised the feature level.
   if (spec.prefersMirror && before.spec.prefersMirror === undefined)
     return 'spec.prefersMirror cannot be added to a Volume: run skein protect to turn its copy into a mirror'
+  if (spec.share?.slot !== before.spec.share?.slot)
+    return `only Skein changes spec.share: to share the volume, annotate its PVC with ${sharedAnnotation}=true`
   if (spec.sizeBytes < before.spec.sizeBytes) return 'a Volume cannot shrink'
   if (status.epoch < before.status.epoch + Number(status.primary !== before.status.primary))
     return "a Volume's epoch cannot decrease, and a new primary needs a new epoch: use skein volumes promote"
@@ -73,12 +80,37 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
 }
 
 function warnAboutClaim({ object, view, context }: AdmissionRequest): void {
-  const { storageClassName, accessModes, volumeMode } = (object as PersistentVolumeClaim).spec ?? {}
+  const { storageClassName, volumeMode } = (object as PersistentVolumeClaim).spec ?? {}
   if (!storageClassName || view.get(storageclasses, '', storageClassName)?.object.provisioner !== volumeDriver) return
   if (volumeMode === 'Block')
     context.warn(`spec.volumeMode: the class ${storageClassName} supports only Filesystem, so this PVC stays Pending`)
-  if (accessModes?.some((mode) => mode.endsWith('Many')))
-    context.warn(
-      'spec.accessModes: all pods that use this PVC run on the same node; use NFS to share files across nodes',
-    )
+}
+
+function warnAboutSharing({ object, current, view, context }: AdmissionRequest): void {
+  if (!object) return
+  const [before, wish] = [current, object].map((one) => one?.metadata.annotations?.[sharedAnnotation])
+  if (current && wish === before) return
+  const claim = object as PersistentVolumeClaim
+  if (wish === 'false') {
+    const volume = view.get(replicatedVolumes, '', claim.spec?.volumeName ?? '')?.object as ReplicatedVolume | undefined
+    if (volume?.spec.share) context.warn(`${sharedAnnotation}: the volume stays shared; clone it into a new PVC`)
+    return
+  }
+  const obstacle = wish === 'true' || isForManyNodes(claim) ? sharingObstacle(claim, view) : undefined
+  if (obstacle) context.warn(`spec.accessModes: all pods that use this PVC run on the same node, because ${obstacle}`)
+}
+
+/** Nodes report their support only once the cluster has a replicated volume. Until then, only health can tell. */
+function sharingObstacle(claim: PersistentVolumeClaim, view: AdmissionRequest['view']): string | undefined {
+  const { storageClassName = '', volumeName = '' } = claim.spec ?? {}
+  const provisioner = view.get(storageclasses, '', storageClassName)?.object.provisioner
+  const isReplicated = provisioner === volumeDriver || view.get(replicatedVolumes, '', volumeName) !== undefined
+  if (!isReplicated && !provisionsFolders(provisioner)) return undefined
+  if (!isForManyNodes(claim)) return 'only a ReadWriteMany or ReadOnlyMany PVC can be shared'
+  if (!isReplicated)
+    return `the class ${storageClassName} cannot be shared: use a protected namespace, or the class mirrored`
+  const reports = view.list(nodes).flatMap(({ metadata }) => metadata.annotations?.[volumeSupportAnnotation] ?? [])
+  return reports.length === 0 || reports.some((text) => text.includes('"shares":true'))
+    ? undefined
+    : 'no server supports shared volumes: see skein check'
 }

@@ -39,6 +39,10 @@ export interface VolumeSpec {
   mirrorRequest?: string
   /** Reserves the `Mirror.slot` of such a volume. Main sees the status in a site's log too late to keep slots unique. */
   mirrorSlot?: number
+  /** The PVC asked for access from several nodes when the volume was created. */
+  prefersShare?: boolean
+  /** Pods use the volume through a file server on its primary. The slot is unique, and gives the port. Needs feature level 11. */
+  share?: { slot: number }
   sizeBytes: number
   claim: { namespace: string; name: string; uid: string }
   /** What an undelete needs once the PVC and the PersistentVolume are gone. */
@@ -195,6 +199,8 @@ export interface VolumeSupport {
   freeBytes: number
   /** The node's `--storage-network`. */
   storageNetwork?: string
+  /** The node can mount and serve shared volumes. */
+  shares?: boolean
 }
 
 /** The mode in effect. A `copied` volume is `mirrored` for as long as its status names a mirror. */
@@ -229,3 +235,10 @@ export const protectedClassName = 'skein-protected'
  * parameter, because release 0.3.0 refuses a class with an unknown parameter.
  */
 export const preferMirrorAnnotation = 'skein.local/prefer-mirror'
+
+/** On a PVC. `true` shares an existing volume between nodes, and `false` keeps a new volume from being shared. */
+export const sharedAnnotation = 'skein.local/shared'
+
+/** Whether a PVC asks for access from several nodes. */
+export const isForManyNodes = ({ spec }: { spec?: { accessModes?: string[] } }): boolean =>
+  spec?.accessModes?.some((mode) => mode.endsWith('Many')) === true

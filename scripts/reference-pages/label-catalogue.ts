@@ -36,6 +36,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/publish', 'Ingress, Service', '`"true"`, or host names and `PUBLIC:PORT` pairs separated by commas. [Publishes](../tasks/dns-and-publishing.md#publish-an-application-from-behind-nat) the object from behind NAT.'],
     ['skein.local/publish-nodes', 'Ingress, Service', 'The nodes at which published connections end, separated by commas. The default is every node with a ready pod.'],
     ['skein.local/share-host', 'Ingress, Gateway, route', "Other namespaces that may use the object's host names, separated by commas, or `*`."],
+    ['skein.local/shared', 'PersistentVolumeClaim', '`"true"` [shares an existing volume](../tasks/storage.md#share-a-volume-between-servers) between servers, and `"false"` keeps a new one on one server.'],
     ['skein.local/traffic-scope', 'Service', "`site` [confines the Service](../tasks/cut-line.md#keep-service-traffic-in-the-site) to pods in the client's site. The default is `cluster`."],
   ],
   'Labels that Skein sets': [
@@ -57,6 +58,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/compose-image-id', 'Pod', 'The ID of the image that was built or imported for a Compose service with the key `build`.'],
     ['skein.local/compose-volume', 'PersistentVolumeClaim', 'The name by which other Compose projects [share the volume](compose.md#share-a-volume-between-projects).'],
     ['skein.local/scratch-claim', 'PersistentVolume', 'The UID of the generic ephemeral PVC for which the volume was created. The volume skips the [trash](volumes.md#trash).'],
+    ['skein.local/served-volume', 'Pod in `kube-system`', 'The shared volume whose file server this static pod is.'],
     ['skein.local/shared-volume', 'PersistentVolume', "On the record of a Compose project that mounts another project's volume: the name of that volume's PV."],
     ['skein.local/compose-health-disabled', 'Deployment, Job', 'The health check of this Compose service has been disabled, so enabling it recreates the service.'],
     ['skein.local/compose-order', 'Deployment, Job', 'The position of a Compose service in the start order. `skein down` reverses it.'],
@@ -139,7 +141,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/adopted-jobs', 'CronJob', 'The last Jobs that were taken over from a cut-off site.'],
     ['skein.local/verdict', 'Node', '`dead`, `cut-off` or `lost`, while the node is [unreachable](../tasks/failover.md).'],
     ['skein.local/verdict-time', 'Node', 'When the node got its verdict.'],
-    ['skein.local/volume-support', 'Node', 'Whether the node can hold `copied` and `mirrored` volumes, and its room for them.'],
+    ['skein.local/volume-support', 'Node', 'Whether the node can hold `copied` and `mirrored` volumes, and its room for them, and whether it supports shared volumes.'],
   ],
   'Conditions and status values': [
     ['skein.local/Addressed', 'Service condition', 'Whether the Service has a pool address and is reachable there.'],

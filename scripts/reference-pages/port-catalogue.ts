@@ -19,6 +19,7 @@ export interface PortEntry {
     | 'services'
     | 'bgp'
     | 'mirrors'
+    | 'shares'
     | 'storage'
     | 'guards'
     | 'rendezvous'
@@ -57,6 +58,7 @@ export const portCatalogue: readonly PortEntry[] = [
   { protocols: udp, ports: [5353], address: 'multicast', when: 'mdns', clients: 'devices on the same LAN', purpose: 'Responses for [`.local` names](../tasks/dns-and-publishing.md#publish-names-in-a-dns-server), by multicast to 224.0.0.251 and ff02::fb.' },
   { protocols: tcp, ports: [28473], address: 'overlay', when: 'publishing', clients: 'other nodes', purpose: 'Reverse tunnels of [published applications](../tasks/dns-and-publishing.md#publish-an-application-from-behind-nat). The node also opens the published ports.' },
   { protocols: tcp, ports: [], label: 'chosen by the kernel', address: 'overlay', when: 'publishing', clients: 'the node itself', purpose: "The node's ingress proxy passes connections for published host names to the agent through these ports." },
+  { protocols: tcp, ports: [28500, 28899], label: '28500 to 28899', address: 'overlay', when: 'shares', clients: "the site's servers", purpose: 'NFS, one port for each [shared volume](replicated-volumes.md#shared-volumes). Packets from pods and other hosts are dropped.' },
   { protocols: tcp, ports: [28999], address: 'private', when: 'storage', clients: "the site's other servers", purpose: 'Encrypted copies of volumes, at the address in the [storage network](replicated-volumes.md#storage-network).' },
   { protocols: tcp, ports: [29000, 29999], label: '29000 to 29999', address: 'private', when: 'mirrors', clients: 'the other node of the mirror', purpose: 'DRBD, one port for each `mirrored` volume. Packets from pods and other hosts are dropped.' },
   { protocols: udp, ports: [28480], address: 'all', when: 'guards', clients: "the site's other servers", purpose: 'Authenticated heartbeats for [fencing](failover.md#fencing).' },

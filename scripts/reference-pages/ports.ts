@@ -11,6 +11,7 @@ const conditions: Record<PortEntry['when'], string> = {
   dashboard: 'after `skein dashboard`',
   login: 'after `skein login`, while it is in use',
   storage: 'with `--storage-network`',
+  shares: 'on the primary of a shared volume',
   mirrors: 'with a mirrored volume',
   guards: 'in a site with a protected namespace and several servers',
   bgp: 'with a BGP peer',

@@ -66,7 +66,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'SiteDeployment 2 0b5018d3',
     'SiteStack 2 43940828',
     'Upgrade 2 d5b84bbd',
-    'Volume 7 c984b84d',
+    'Volume 8 c248f05f',
     'VolumeSnapshot 1 6d5cf0b0',
   ])
 })

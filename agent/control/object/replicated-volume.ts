@@ -23,9 +23,14 @@ export function volumeHandleOf(volume: PersistentVolume | undefined): string | u
 
 export function volumeSupportOf(node: Node): VolumeSupport {
   if (!hasCapability(node, 'volume-holder')) return { modes: [], freeBytes: 0 }
-  const { modes, freeBytes, storageNetwork } = jsonAnnotation(node, volumeSupportAnnotation)
+  const { modes, freeBytes, storageNetwork, shares } = jsonAnnotation(node, volumeSupportAnnotation)
   if (!Array.isArray(modes) || typeof freeBytes !== 'number') return { modes: [], freeBytes: 0 }
-  return { modes, freeBytes, ...(typeof storageNetwork === 'string' && { storageNetwork }) }
+  return {
+    modes,
+    freeBytes,
+    ...(typeof storageNetwork === 'string' && { storageNetwork }),
+    ...(shares === true && { shares }),
+  }
 }
 
 /** Identifies the node's local network by its router, if site discovery has recorded one. */

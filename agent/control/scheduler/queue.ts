@@ -33,6 +33,7 @@ const eventsOfPlugin: Record<string, ReadonlySet<ClusterEvent>> = {
   NodeVolumeLimits: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
   VolumeBinding: new Set([...nodeEvents, 'storage changed']),
   VolumePrimary: new Set([...nodeEvents, 'pod deleted', 'storage changed']),
+  VolumeShare: new Set([...nodeEvents, 'storage changed']),
   VolumeRoom: new Set([...nodeEvents, 'storage changed']),
   VolumeZone: new Set([...nodeEvents, 'storage changed']),
 }

@@ -1,6 +1,5 @@
 import type { Informer } from '../../../api/client/informer.ts'
 import { isReason } from '../../../api/object/api-error.ts'
-import { isShuttingDown } from '../../../api/object/capabilities.ts'
 import { isEqualJson } from '../../../api/object/json-value.ts'
 import { verdictOf } from '../../../api/object/site.ts'
 import {
@@ -14,7 +13,6 @@ import type { ControlContext, Runnable } from '../controller-runtime/context.ts'
 import { isSameFence } from '../object/fencing.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf } from '../object/meta.ts'
 import { isFinished, podCondition } from '../object/pod.ts'
-import { volumeSupportOf } from '../object/replicated-volume.ts'
 import { branchRefusal, noPreemption } from './branch-limits.ts'
 import { SchedulerCache } from './cache.ts'
 import { type Decision, decide } from './decision.ts'
@@ -24,6 +22,7 @@ import { explainNoFit } from './fit-error.ts'
 import { recordAttempt, timedDecision } from './metrics.ts'
 import { type PodInfo, podInfo } from './model/node-info.ts'
 import { requestsLess } from './model/resources.ts'
+import { isOtherPlace } from './node-change.ts'
 import { normalWaitMs } from './normal-wait.ts'
 import { component, PodWriter, schedulerName, settle } from './pod-writer.ts'
 import { preempt } from './preemption.ts'
@@ -245,29 +244,30 @@ export class Scheduler implements Runnable {
     const [name, namespace, uid] = [nameOf(pod), namespaceOf(pod), uidOf(pod)]
     try {
       if (devices) await devices
-      if (volumes) await bindVolumes(this.#context, pod, volumes, nodeName, this.#stop.signal)
+      if (volumes && !(await bindVolumes(this.#context, pod, volumes, nodeName, this.#stop.signal)))
+        return this.#retry(uid)
       const cause = pod.metadata?.resourceVersion
       const binding = { metadata: { name, namespace, uid }, target: { kind: 'Node', name: nodeName } }
       await client.resource(podsRef, namespace).createSubresource(name, 'binding', binding, { cause })
     } catch (error) {
       recordAttempt(pod, 'error')
-      this.#cluster.forget(uid)
-      if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) {
-        // Gone, or bound by somebody else: the informer tells which.
-        this.#queue.retry(uid, this.#nowMs())
-        return
-      }
-      this.#queue.retry(uid, this.#nowMs())
+      this.#retry(uid)
+      // Gone, or bound by somebody else: the informer tells which.
+      if (isReason(error, 'NotFound') || isReason(error, 'Conflict')) return
       const message = error instanceof Error ? error.message : String(error)
-      if (!this.#isStopped) {
+      if (!this.#isStopped)
         events.record({ object: pod, type: 'Warning', reason: 'FailedScheduling', message, component })
-      }
       throw error
     }
     this.#queue.delete(uid)
     recordAttempt(pod, 'scheduled')
     const message = `Successfully assigned ${keyOf(pod)} to ${nodeName}`
     events.record({ object: pod, type: 'Normal', reason: 'Scheduled', message, component })
+  }
+
+  #retry(uid: string): void {
+    this.#cluster.forget(uid)
+    this.#queue.retry(uid, this.#nowMs())
   }
 
   /** Makes room if lower pods are in the way, and says why the pod has to wait. */
@@ -314,16 +314,4 @@ export class Scheduler implements Runnable {
     const message = 'Scheduling is blocked due to non-empty scheduling gates'
     this.#track(this.#writer.setUnscheduled(pod, 'SchedulingGated', message, undefined))
   }
-}
-
-/** Something that a filter looks at changed; a heartbeat is nothing of that sort. */
-function isOtherPlace(previous: Node, node: Node): boolean {
-  return !(
-    isEqualJson(previous.status?.allocatable, node.status?.allocatable) &&
-    isEqualJson(previous.metadata?.labels, node.metadata?.labels) &&
-    isEqualJson(volumeSupportOf(previous), volumeSupportOf(node)) &&
-    isEqualJson(previous.spec?.taints, node.spec?.taints) &&
-    isShuttingDown(previous) === isShuttingDown(node) &&
-    (previous.spec?.unschedulable ?? false) === (node.spec?.unschedulable ?? false)
-  )
 }

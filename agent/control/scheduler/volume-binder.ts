@@ -1,9 +1,12 @@
+import { isForManyNodes } from '../../../api/object/volume-kind.ts'
 import { nodes, persistentvolumeclaims, persistentvolumes, pods } from '../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
 import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
+import { modeOfClass } from '../object/replicated-volume.ts'
 import {
   boundByControllerAnnotation,
+  classOf,
   isOnNode,
   localPathProvisioner,
   oldProvisionerAnnotation,
@@ -21,6 +24,7 @@ const asFolder = { [provisionerAnnotation]: localPathProvisioner, [oldProvisione
 
 /**
  * Reserves the chosen PVs, requests provisioning of the others on the node, and waits until all PVCs are bound.
+ * Returns false if the pod must be scheduled again: all pods of a new PVC wait on one node, which a shared volume does not need.
  * Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding/binder.go, BindPodVolumes.
  */
 export async function bindVolumes(
@@ -29,7 +33,7 @@ export async function bindVolumes(
   choice: VolumeChoice,
   nodeName: string,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   /** The revision by which each provisioner was asked. */
   const asked = new Map<PersistentVolumeClaim, number>()
   const chosen = informers.of(nodes).get(nodeName)
@@ -87,6 +91,8 @@ export async function bindVolumes(
   }
   const all = [...choice.keys()]
   await waitUntil(() => all.filter(isBound).length === all.length, signal, all.map(keyOf).join(', '))
+  const storage = storageView(informers)
+  return !all.some((claim) => isForManyNodes(claim) && modeOfClass(storage.storageClass(classOf(claim))))
 }
 
 const checkMs = 50

@@ -1,7 +1,9 @@
 /** Which pods leave a server that shuts down. Pure. */
+
 import { staysOn } from '../../../api/object/capabilities.ts'
 import type { StoredObjects } from '../../../api/object/object-check.ts'
 import { isAutonomous, siteOf } from '../../../api/object/site.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../api/object/volume-kind.ts'
 import {
   deployments,
   namespaces,
@@ -22,7 +24,7 @@ import type {
 import { controllerOf, isDeleting, nameOf, namespaceOf } from '../../control/object/meta.ts'
 import { isReady } from '../../control/object/pod.ts'
 import { claimNamesOf } from '../../control/object/pod-pvcs.ts'
-import { volumeHandleOf } from '../../control/object/replicated-volume.ts'
+import { volumeHandleOf, volumeSupportOf } from '../../control/object/replicated-volume.ts'
 import { isOnNode } from '../../control/object/volume-match.ts'
 import { mayPull, placePod, schedulerCache, unlistedImages } from '../../feature/data/volumes/index.ts'
 import type { Move } from '../../worker/shutdown/leave.ts'
@@ -47,8 +49,11 @@ export function planMoves(view: StoredObjects, self: string, own: readonly Pod[]
     if (isCutOff && !(deployment && isAutonomous(view.get(namespaces, '', namespaceOf(pod))?.object))) return []
     // A failover gives up the emptyDir volumes of a Deployment's pod too. Other pods find theirs again after the boot.
     if (pod.spec!.volumes?.some(({ hostPath, emptyDir }) => hostPath || (emptyDir && !deployment))) return []
-    const volumes = claimNamesOf(pod).map((name) => persistentVolumeOf(view, namespaceOf(pod), name))
-    const reaches = (node: Node): boolean => volumes.every((one) => one && !volumeHandleOf(one) && isOnNode(one, node))
+    const bound = claimNamesOf(pod).map((name) => persistentVolumeOf(view, namespaceOf(pod), name))
+    const volumes = bound.filter((one) => !isShared(view, one))
+    const mountsAll = (node: Node): boolean => volumes.length === bound.length || volumeSupportOf(node).shares === true
+    const reaches = (node: Node): boolean =>
+      mountsAll(node) && volumes.every((one) => one && !volumeHandleOf(one) && isOnNode(one, node))
     const candidates = neighbours.filter(
       (node) => reaches(node) && (mayPull(pod) || unlistedImages(pod, node).length === 0),
     )
@@ -62,6 +67,11 @@ export function isReplaced(view: StoredObjects, pod: Pod): boolean {
     if (controllerOf(other)?.uid !== controllerOf(pod)?.uid || isDeleting(other) || !isReady(other)) return false
     return staysOn((view.get(nodes, '', other.spec!.nodeName!)?.object ?? {}) as Node)
   })
+}
+
+function isShared(view: StoredObjects, bound: PersistentVolume | undefined): boolean {
+  const name = volumeHandleOf(bound)
+  return Boolean(name && (view.get(replicatedVolumes, '', name)?.object as ReplicatedVolume | undefined)?.spec.share)
 }
 
 function deploymentOf(view: StoredObjects, pod: Pod): Deployment | undefined {

@@ -49,3 +49,9 @@ export function mirrorOf({ apiVersion, kind, metadata, spec }: Pod, node: Node):
 
 /** Whether an annotation is one of `kubernetes.io/config.*`, which only nodes set. */
 export const isConfigAnnotation = (annotation: string): boolean => annotation.startsWith(prefix)
+
+export const servedVolumeAnnotation = 'skein.local/served-volume'
+
+/** The shared volume whose file server the pod is. No pod of the API can be one. */
+export const servedVolumeOf = (pod: Pod): string | undefined =>
+  isStatic(pod) ? pod.metadata!.annotations?.[servedVolumeAnnotation] : undefined

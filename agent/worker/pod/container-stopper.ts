@@ -50,6 +50,8 @@ export async function stopContainer(context: PodContext, kill: Kill): Promise<vo
     if (!isNotFound(error)) {
       parts.log.warn('container not stopped, trying again', { container: name, error: runtimeMessage(error) })
       context.event('Warning', 'FailedKillPod', `Failed to stop container ${name}: ${runtimeMessage(error)}`)
+      // The next attempt repeats it.
+      await parts.volumes.drivers.shares.abortIfSilent(context.pod.metadata!.uid!).catch(() => {})
       await Bun.sleep(retryMs)
     }
   }

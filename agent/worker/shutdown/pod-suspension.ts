@@ -4,6 +4,7 @@ import { unmountBelow } from '../host/mount.ts'
 import { isAlive } from '../model/state.ts'
 import type { WorkerContext } from '../pod/context/worker-context.ts'
 import type { PodWorker } from '../pod/pod-worker.ts'
+import { waitUntil } from './leave.ts'
 
 export const shutdownFailure = {
   reason: 'Terminated',
@@ -16,10 +17,16 @@ const killMarginMs = 2500
 
 /** Kills the pod's processes, and unmounts its volumes. It needs no container runtime. */
 export async function killAndUnmount({ cgroups, volumes }: WorkerContext, uid: string): Promise<void> {
+  const { replicated, shares } = volumes.drivers
   await cgroups.kill(uid)
+  if (cgroups.hasProcesses(uid) && shares.list().some((mount) => mount.uid === uid)) {
+    await shares.abortIfSilent(uid)
+    await cgroups.kill(uid)
+  }
   if (cgroups.hasProcesses(uid)) throw new Error(`the processes of pod ${uid} were killed, but have not exited yet`)
   unmountBelow([volumes.directoryOf(uid)])
-  volumes.drivers.replicated.release(uid)
+  replicated.release(uid)
+  await shares.release(uid)
 }
 
 /** Runs the preStop hooks and stops the containers within the pod's grace period, but at most `limitMs`. */
@@ -52,12 +59,15 @@ export class PodSuspension {
     return this.all().flatMap(({ claim, pod }) => (claim ? pod : []))
   }
 
-  /** Stops the containers gracefully, with their preStop hooks, and unmounts the volumes. */
-  async suspend(pods: readonly Pod[], graceMs: number): Promise<void> {
+  /** Stops the containers gracefully, with their preStop hooks, and unmounts the volumes. `cause` is the event of a restart. */
+  async suspend(pods: readonly Pod[], graceMs: number, cause?: { reason: string; message: string }): Promise<void> {
     const suspend = async (worker: PodWorker): Promise<void> => {
+      if (cause) worker.event('Warning', cause.reason, cause.message)
       await stopContainers(this.parts, worker, graceMs)
       worker.memory.volumes = { state: 'none' }
       await killAndUnmount(this.parts, worker.uid)
+      // A container that is resumed in the killed sandbox would fail, and back off.
+      if (cause) await waitUntil(() => !worker.isRunning, 2 * killMarginMs)
     }
     await Promise.all(this.#workersOf(pods).map(suspend))
   }

@@ -8,12 +8,14 @@ import { emptyDirFolder, KubeletLayout } from './kubelet-layout.ts'
 import { localDeviceFolder } from './local-device/local-device.ts'
 import { nfsFolder } from './nfs.ts'
 import { ReplicatedMounts } from './replicated/replicated-mounts.ts'
+import { ShareMounts } from './share-mounts.ts'
 
 /** The providers of external volumes. Each is loaded and started on first use, because most nodes need none. */
 export class VolumeDrivers {
   /** Has a pod look at its volumes again. */
   wake: (uid: string) => void = () => {}
   readonly replicated: ReplicatedMounts
+  readonly shares: ShareMounts
   readonly layout: KubeletLayout
   readonly #options: DriverOptions
   #csi: Promise<Csi> | undefined
@@ -24,6 +26,7 @@ export class VolumeDrivers {
     this.#options = options
     this.layout = new KubeletLayout(options.kubelet.path)
     this.replicated = new ReplicatedMounts(options)
+    this.shares = new ShareMounts(options.kubelet.path)
   }
 
   csi(): Promise<Csi> {
@@ -45,6 +48,7 @@ export class VolumeDrivers {
     const { directory, kubelet } = this.#options
     await this.#certificates?.then((certificates) => certificates.forget(uid))
     this.replicated.release(uid)
+    await this.shares.release(uid)
     for (const folderOf of [nfsFolder, localDeviceFolder, emptyDirFolder]) {
       await unmountAllIn(folderOf(kubelet.path, uid), join(kubelet.path, 'pods'))
     }

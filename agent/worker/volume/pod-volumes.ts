@@ -14,6 +14,7 @@ import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import { mountsBelow, unmountBelow } from '../host/mount.ts'
 import type { ImageMounts } from '../image/image-mounts.ts'
 import type { FieldContext } from '../model/downward-api.ts'
+import { servedVolumeOf } from '../model/static-pod.ts'
 import { boundVolume } from './bound-volume.ts'
 import type { DriverOptions } from './driver/driver-options.ts'
 import { SetupError } from './driver/setup-error.ts'
@@ -26,6 +27,7 @@ import { hostPathVolume, prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
 import { missingFolderAdvice } from './local-path/warnings.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
+import { mountOwnVolume, mountServedVolume } from './own-volumes.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
 import { onlyUser } from './projected/file-owner.ts'
@@ -139,6 +141,8 @@ export class PodVolumes {
 
   async #prepareVolume(pod: Pod, volume: Volume, fields: FieldContext, sources: VolumeSources): Promise<VolumePath> {
     const directory = this.directoryOfVolume(pod.metadata!.uid!, volume.name)
+    const served = servedVolumeOf(pod)
+    if (served) return mountServedVolume(this.drivers, pod, served)
     if (volume.hostPath) return hostPathVolume(volume.hostPath, this.#options.kubelet)
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
     if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
@@ -254,8 +258,7 @@ export class PodVolumes {
     // A pod may name one claim twice, and it is mounted once.
     const isReadOnly = !isWritten || (csi ?? nfs)?.readOnly === true
     if (csi?.driver === volumeDriver) {
-      const mounted = await this.drivers.replicated.mount(pod.metadata!.uid!, volume, isReadOnly)
-      if (!mounted.readOnly) await this.#giveToGroup(pod, name, mounted.path)
+      const mounted = await mountOwnVolume(this.drivers, pod, volume, isReadOnly, this.directory, this.#options)
       return { ...mounted, readOnly: readOnly || mounted.readOnly }
     }
     if (csi) {

@@ -7,6 +7,14 @@ import { applyFsGroup } from './filesystem/fs-group.ts'
 
 const slowPassMs = 10_000
 
+export type GroupOptions = Pick<DriverOptions, 'events' | 'nodeName'> & { runningPods?(): Pod[] }
+
+/** How to read and change the group of a volume's files. */
+export interface FileAccess {
+  groupOf(path: string): Promise<number>
+  apply: typeof applyFsGroup
+}
+
 /** The namespace and name of a pod's Deployment, which its ReplicaSet's name begins with. */
 function deploymentOf({ metadata }: Pod): string | undefined {
   const owner = metadata!.ownerReferences?.find(({ controller, kind }) => controller && kind === 'ReplicaSet')
@@ -26,19 +34,21 @@ const isRollingUpdate = (from: Pod, to: Pod): boolean =>
  */
 export async function applyFsGroupOnce(
   pod: Pod,
-  volume: { name: string; path: string },
+  volume: { name: string; path: string; remote?: FileAccess },
   podsDirectory: string,
-  { events, nodeName, runningPods = () => [] }: Pick<DriverOptions, 'events' | 'nodeName'> & { runningPods?(): Pod[] },
+  { events, nodeName, runningPods = () => [] }: GroupOptions,
 ): Promise<void> {
   const { fsGroup, fsGroupChangePolicy } = pod.spec!.securityContext ?? {}
   const markerOf = ({ metadata }: Pod): string => join(podsDirectory, metadata!.uid!, 'volumes-grouped', volume.name)
   if (fsGroup === undefined || existsSync(markerOf(pod))) return
   const warn = (reason: string, message: string): void =>
     events.record({ object: pod, type: 'Warning', reason, message, component: 'kubelet', host: nodeName })
-  const { gid } = statSync(volume.path)
+  const gid = volume.remote ? await volume.remote.groupOf(volume.path) : statSync(volume.path).gid
   const user = runningPods().find(
     (other) =>
-      other.spec!.securityContext?.fsGroup === gid && existsSync(markerOf(other)) && !isRollingUpdate(other, pod),
+      other.spec!.securityContext?.fsGroup === gid &&
+      (volume.remote || existsSync(markerOf(other))) &&
+      !isRollingUpdate(other, pod),
   )
   if (user && gid !== fsGroup) {
     const message = `Volume ${volume.name} keeps the group ${gid} of the running pod ${user.metadata!.name}: give both pods the same fsGroup`
@@ -51,7 +61,7 @@ export async function applyFsGroupOnce(
     warn('VolumePermissionChangeInProgress', message)
   }, slowPassMs)
   try {
-    if (!user) await applyFsGroup(volume.path, fsGroup, fsGroupChangePolicy)
+    if (!user) await (volume.remote?.apply ?? applyFsGroup)(volume.path, fsGroup, fsGroupChangePolicy)
   } finally {
     clearTimeout(slow)
   }

@@ -1,10 +1,12 @@
 /** Volume metrics: setup duration, counts, and the usage of PVC volumes. */
+
 import type { StatsFs } from 'node:fs'
 import { stat, statfs } from 'node:fs/promises'
 import { Counter, Histogram, type MetricSample, secondsSince } from '../../../api/resource/metrics.ts'
 import type { Pod, Volume } from '../../../api/schema/generated/types/core-v1.ts'
 import type { VolumePath } from './driver/volume-path.ts'
 import { blockDeviceAt } from './local-device/device-records.ts'
+import { isShareMount } from './share-mounts.ts'
 
 type Mounted = Omit<VolumePath, 'readOnly'>
 
@@ -100,6 +102,16 @@ function deviceStats(path: string): Promise<VolumeStats | undefined> {
 }
 
 async function fileSystemStats(mounted: Mounted): Promise<VolumeStats | undefined> {
+  if (isShareMount(mounted.path)) {
+    const usage = await mounted.usage?.()
+    if (!usage) return undefined
+    const { capacityBytes, usedBytes } = usage
+    return {
+      capacity_bytes: capacityBytes,
+      available_bytes: Math.max(0, capacityBytes - usedBytes),
+      used_bytes: usedBytes,
+    }
+  }
   const fs = await fileSystemAt(mounted.path)
   if (!fs) return undefined
   const usage = await mounted.usage?.()

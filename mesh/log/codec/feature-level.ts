@@ -2,7 +2,7 @@
  * What this build understands. Raised by one whenever an entry can mean something that the build before would get
  * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
  */
-export const knownFeatureLevel = 10
+export const knownFeatureLevel = 11
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
@@ -41,6 +41,9 @@ export const siteLogLevel = 9
  * promises otherwise.
  */
 export const guardGrantsLevel = 10
+
+/** From this level on there may be shared volumes. An earlier build would give pods the image itself, beside its file server. */
+export const sharedVolumesLevel = 11
 
 /** The level of a new cluster that does not encrypt Secrets. Nodes of the previous release can still join it. */
 export const initialFeatureLevel = customObjectsLevel

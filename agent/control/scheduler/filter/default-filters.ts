@@ -4,12 +4,12 @@ import { interPodAffinity } from './inter-pod-affinity.ts'
 import { nodeAffinity, nodeFence, nodeName, nodeShutdown, nodeUnschedulable, taintToleration } from './node.ts'
 import { nodePorts } from './node-ports.ts'
 import { nodeResourcesFit } from './node-resources.ts'
-import { volumePrimary, volumeRoom } from './replicated-volume.ts'
+import { volumePrimary, volumeRoom, volumeShare } from './replicated-volume.ts'
 import { podTopologySpread } from './topology-spread.ts'
 import { volumeBinding, volumeRestrictions, volumeZone } from './volume.ts'
 import { nodeVolumeLimits } from './volume-limits.ts'
 
-/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `nodeFence`, `volumePrimary` and `volumeRoom` are Skein's. */
+/** In the order of upstream's default profile: pkg/scheduler/apis/config/v1/default_plugins.go. `nodeFence`, `volumePrimary`, `volumeShare` and `volumeRoom` are Skein's. */
 export const defaultFilters: readonly Filter[] = [
   nodeUnschedulable,
   nodeShutdown,
@@ -24,6 +24,7 @@ export const defaultFilters: readonly Filter[] = [
   volumeBinding,
   volumeZone,
   volumePrimary,
+  volumeShare,
   volumeRoom,
   podTopologySpread,
   interPodAffinity,

@@ -1,5 +1,7 @@
 import { isWorkerDisabled, lackOf, lackText } from '../../../../api/object/capabilities.ts'
+import { siteOf } from '../../../../api/object/site.ts'
 import {
+  holdersOf,
   imageBytesFor,
   type ReplicatedVolume,
   type VolumeSpec,
@@ -22,8 +24,13 @@ import type { PodInfo } from '../model/node-info.ts'
 import { type Filter, type PodRejection, type Rejection, temporary, unresolvable } from './filter.ts'
 import { chooseVolumes, claimsOf } from './volume.ts'
 
-/** The Volumes behind the pod's bound PVCs. */
+/** The Volumes that the pod mounts directly. */
 export function replicatedVolumesOf(info: PodInfo, storage: StorageView): ReplicatedVolume[] | PodRejection {
+  const volumes = boundVolumesOf(info, storage)
+  return 'reason' in volumes ? volumes : volumes.filter(({ spec }) => !spec.share)
+}
+
+function boundVolumesOf(info: PodInfo, storage: StorageView): ReplicatedVolume[] | PodRejection {
   const claims = claimsOf(info, storage)
   if ('reason' in claims) return claims
   const volumes: ReplicatedVolume[] = []
@@ -48,6 +55,29 @@ export const volumePrimary: Filter = {
       if (volumes.some(({ status }) => status.primary !== name))
         return reject("node(s) were not the primary of the pod's volumes")
       return volumes.some(({ status }) => status.handover) ? temporary('node(s) were handing a volume over') : undefined
+    }
+  },
+}
+
+/** A pod with a shared volume runs on any server of the volume's site that can mount it. */
+export const volumeShare: Filter = {
+  name: 'VolumeShare',
+  prepare(info, snapshot) {
+    const volumes = boundVolumesOf(info, snapshot.storage)
+    const shared = 'reason' in volumes ? [] : volumes.filter(({ spec }) => spec.share)
+    if (shared.length === 0) return undefined
+    // A branch does not know the dead primary's node.
+    const holders = shared.map(({ status }) =>
+      holdersOf(status)
+        .map((name) => snapshot.node(name))
+        .find(Boolean),
+    )
+    return ({ node }) => {
+      if (holders.some((holder) => !holder || siteOf(holder.node) !== siteOf(node)))
+        return unresolvable("node(s) were not in the site of the pod's shared volume")
+      return volumeSupportOf(node).shares
+        ? undefined
+        : unresolvable('node(s) could not mount a shared volume (see skein check)')
     }
   },
 }

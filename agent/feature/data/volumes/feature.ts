@@ -17,8 +17,8 @@ export const volumeHolder = defineFeature({
   name: 'volume-holder',
   neededFor: 'pods',
   flags: volumeFlags,
-  warnings: () => [import('./node/warnings.ts'), import('./shutdown/warnings.ts')],
-  hooks: { checkHost: () => import('./node/check-host.ts'), uninstallAfterPods: () => import('./mirror/removal.ts') },
+  warnings: () => [import('./node/warnings.ts'), import('./shutdown/warnings.ts'), import('./sharing/warnings.ts')],
+  hooks: { checkHost: () => import('./node/check-host.ts'), uninstallAfterPods: () => import('./node/uninstall.ts') },
   load: () => import('./node/start.ts'),
   edge: { note: 'Has no `copied` or `mirrored` volumes.' },
 })

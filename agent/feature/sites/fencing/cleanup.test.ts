@@ -29,7 +29,7 @@ test.each<[string, boolean, object[] | undefined, object[], string]>([
   const calls: string[] = []
   const worker = { localPods: () => local, kill: () => calls.push('kill') }
   await reviewBans(
-    { banned: [{ ...pod, isExclusiveJob }], unban: () => calls.push('unban') },
+    { name: 'a', banned: [{ ...pod, isExclusiveJob }], unban: () => calls.push('unban') },
     worker as never,
     mainWith(calls, before, after),
   )
@@ -38,7 +38,7 @@ test.each<[string, boolean, object[] | undefined, object[], string]>([
 
 test('without a ban, the pods are not even listed', async () => {
   const localPods = mock()
-  await reviewBans({ banned: [], unban() {} }, { localPods } as never, mainWith([]))
+  await reviewBans({ name: 'a', banned: [], unban() {} }, { localPods } as never, mainWith([]))
   expect(localPods).not.toHaveBeenCalled()
 })
 

@@ -1,8 +1,11 @@
 /** The work that needs main, and therefore must not delay a confirmation or a fence. It sends no request while there is none. */
+
+import { replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { nodes, pods } from '../../../../api/schema/generated/resources.ts'
 import { isDeleting, splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { GatedWorker } from '../../../framework/state/pod-gates.ts'
+import { isStaticUid } from '../../../worker/model/static-pod.ts'
 import type { OwnServer } from './own-server.ts'
 import { type FencingLog, type GuardedPod, removalsOf } from './protocol/records.ts'
 
@@ -10,7 +13,7 @@ type Main = Pick<Registry, 'view' | 'refresh'>
 
 /** A ban ends when the worker has dropped the pod, or when an up-to-date main still wants it. */
 export async function reviewBans(
-  server: Pick<OwnServer, 'banned' | 'unban'>,
+  server: Pick<OwnServer, 'name' | 'banned' | 'unban'>,
   worker: GatedWorker | undefined,
   main: Main,
 ): Promise<void> {
@@ -23,6 +26,11 @@ export async function reviewBans(
     else if (pod.isExclusiveJob || !remains) server.unban(pod)
   }
   const isWanted = (pod: GuardedPod): boolean => {
+    // A file server has no object. It is wanted on the primary of its volume.
+    if (isStaticUid(pod.uid))
+      return pod.volumes.every(
+        (one) => main.view().get(replicatedVolumes, '', one)?.object.status?.primary === server.name,
+      )
     const { namespace, name } = splitKey(pod.name)
     const stored = main.view().get(pods, namespace, name)?.object
     return !pod.isExclusiveJob && stored !== undefined && uidOf(stored) === pod.uid && !isDeleting(stored)

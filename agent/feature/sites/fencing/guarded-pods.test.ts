@@ -2,6 +2,7 @@ import { expect, test } from 'bun:test'
 import { bindingLabels } from '../../../../api/object/site.ts'
 import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import { localPathProvisioner, provisionedByAnnotation } from '../../../control/object/volume-match.ts'
+import { servedVolumeAnnotation } from '../../../worker/model/static-pod.ts'
 import { guardedPod, guardReasons } from './guarded-pods.ts'
 
 test.each([
@@ -62,4 +63,23 @@ test.each([
   expect<unknown>(guardReasons(pod, (name) => (name === 'local' ? { bound } : {}), undefined)?.isOrdinal).toBe(
     isOrdinal,
   )
+})
+
+test('the file server of a shared volume is guarded in place of its clients, and no other pod can pass for it', () => {
+  const claim = { namespace: 'retail', name: 'data' }
+  const objects: Record<string, object> = {
+    'namespaces//retail': { metadata: { labels: bindingLabels('shop') } },
+    'persistentvolumeclaims/retail/data': { spec: { volumeName: 'pv' } },
+    'persistentvolumes//pv': { spec: { csi: { driver: volumeDriver, volumeHandle: 'pv' } } },
+    'volumes//pv': { spec: { mode: 'copied', policy: { failover: 'auto' }, claim, share: { slot: 0 } } },
+  }
+  const get = ({ resource }: { resource: string }, ...key: string[]) => ({
+    object: objects[[resource, ...key].join('/')],
+  })
+  const guarded = (uid: string, namespace: string, volumes: object[] = []) => {
+    const metadata = { uid, namespace, name: 'one', annotations: { [servedVolumeAnnotation]: 'pv' } }
+    return guardedPod({ metadata, spec: { volumes } } as never, '', 'shop', { get } as never)
+  }
+  expect(guarded('a'.repeat(32), 'kube-system')).toMatchObject({ name: 'retail/one', volumes: ['pv'] })
+  expect(guarded('from-the-api', 'retail', [{ persistentVolumeClaim: { claimName: 'data' } }])).toBeUndefined()
 })

@@ -2,11 +2,12 @@ import { type ReplicatedVolume, replicatedVolumes, type VolumeRecord } from '../
 import { cronjobs, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
+import { controllerOf, keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
 import { isLocalPath } from '../../../control/object/volume-match.ts'
 import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
+import { servedVolumeOf } from '../../../worker/model/static-pod.ts'
 import { externalVolumesOf } from './external/volumes.ts'
 import type { GuardedPod } from './protocol/records.ts'
 import { isBound, type View } from './protocol/view.ts'
@@ -36,12 +37,15 @@ export const isPinned = (pod: Pod, view: View): boolean => hasLocalPath(pod, sto
 /** Whether the pod has PVCs, and all are mirrors that have failed over from that node. A predecessor there can then write nothing. */
 export function hasOnlyPromotedMirrors(pod: Pod, from: string, view: View, records: OwnSiteLog['records']): boolean {
   const storage = claimNamesOf(pod).map(storageIn(view, pod))
-  const isPromoted = ({ bound }: ReturnType<Storage>): boolean => {
+  const isPromoted = ({ bound, volume }: ReturnType<Storage>): boolean => {
     const { mirror, promotion } = records.get<VolumeRecord>(`volumes/${volumeHandleOf(bound)}`)?.value.status ?? {}
-    return mirror !== undefined && promotion?.from === from && !promotion.forced
+    return !volume?.spec.share && mirror !== undefined && promotion?.from === from && !promotion.forced
   }
   return storage.length > 0 && storage.every(isPromoted)
 }
+
+const needsGuard = (volume: Pick<ReplicatedVolume, 'spec'> | undefined): boolean =>
+  volume?.spec.mode === 'copied' && volume.spec.policy.failover === 'auto'
 
 /**
  * Why a pod of a bound namespace needs a guard, if it does. The class `mirrored` needs none, because it stops its own writes. A volume
@@ -57,7 +61,7 @@ export function guardReasons(
   const isExclusiveJob = cronJob?.spec?.concurrencyPolicy === 'Forbid'
   const volumes = claimNamesOf(pod)
     .map(storage)
-    .filter(({ volume }) => volume?.spec.mode === 'copied' && volume.spec.policy.failover === 'auto')
+    .filter(({ volume }) => !volume?.spec.share && needsGuard(volume))
     .map(({ bound = {} }) => volumeHandleOf(bound) ?? '')
   return isOrdinal || isExclusiveJob || volumes.length > 0 ? { isOrdinal, isExclusiveJob, volumes } : undefined
 }
@@ -70,6 +74,14 @@ export function guardedPod(
   view: View,
   records?: OwnSiteLog['records'],
 ): GuardedPod | undefined {
+  const served = servedVolumeOf(pod)
+  if (served) {
+    // A file server is guarded in place of its clients, and counts as a pod of their namespace.
+    const volume = view.get(replicatedVolumes, '', served)?.object as ReplicatedVolume | undefined
+    if (!volume || !needsGuard(volume) || !isBound(view, volume.spec.claim.namespace, site)) return undefined
+    const name = keyFor(volume.spec.claim.namespace, nameOf(pod))
+    return { uid: uidOf(pod), name, freezer, isOrdinal: false, volumes: [served] }
+  }
   const namespace = namespaceOf(pod)
   if (!isBound(view, namespace, site)) return undefined
   // Main lacks the Jobs of a branch, but no pod of a CronJob starts without this record.

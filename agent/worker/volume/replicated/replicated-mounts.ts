@@ -37,7 +37,7 @@ const optionFlags = new Map<string, number>([
   ...['nodev', 'noatime', 'nodiratime', 'rw', 'defaults'].map((always): [string, number] => [always, 0]),
 ])
 
-function flagsOf(options: readonly string[]): number {
+export function flagsOf(options: readonly string[]): number {
   let flags = mountFlags.noDev | noAccessTimes
   for (const option of options.flatMap((list) => list.split(','))) {
     const flag = optionFlags.get(option)

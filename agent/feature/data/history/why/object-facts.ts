@@ -62,7 +62,7 @@ export async function objectFacts(
       if ((stored?.spec?.claimRef ?? volume?.spec.claim)?.namespace !== namespace) return undefined
       if (volume?.status) {
         const replicated = (node?.siteLogs ? withOwnRecord(volume, node.siteLogs) : volume).status
-        return { name, primary: replicated.primary, replicated }
+        return { name, primary: replicated.primary, replicated, isShared: !!volume.spec.share }
       }
       const primary = stored && view.list(nodes).find((one) => isPinnedTo(stored, one.metadata.name!))?.metadata.name
       return primary ? { name, primary } : undefined

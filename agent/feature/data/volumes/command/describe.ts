@@ -32,6 +32,7 @@ export function descriptionText(volume: VolumeSummary): string {
     State: volume.state,
     Used: usageText(volume),
     Primary: volume.primary,
+    Shared: volume.shared && 'with all servers of the site',
     'Moving to': volume.movingTo,
     Epoch: volume.epoch,
     'Copy interval': policy?.copies && periodText(policy.everySeconds),

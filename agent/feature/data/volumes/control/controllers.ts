@@ -18,8 +18,8 @@ import { groupWatches } from './failover-group.ts'
 import { reconcilePlacement } from './placement.ts'
 import { provisioner } from './provisioner.ts'
 import { reclaim } from './reclaim.ts'
-import type { VolumeServices } from './services.ts'
-import { VolumeView } from './volume-view.ts'
+import { shareVolume, supportWatch } from './sharing.ts'
+import { type VolumeServices, VolumeView } from './volume-view.ts'
 
 type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Promise<number | undefined>
 
@@ -44,6 +44,8 @@ export function createControllers(shared: ControlContext, services: VolumeServic
       ? []
       : [
           provisioner(view, services),
+          // One at a time, because two volumes must not get the same slot.
+          perVolume('volume-sharing', 1, (...step) => shareVolume(...step, services), [supportWatch(view)]),
           perVolume('volume-expansion', 1, expand),
           perVolume('volume-single-server', 1, (_, volume) => clearSingleServerMark(context, volume)),
           perVolume('volume-reclaim', 4, reclaim),

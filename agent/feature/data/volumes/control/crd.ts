@@ -47,6 +47,8 @@ const spec = object(
     origin: object('What an undelete restores.', {}),
     prefersMirror: flag('A mirror takes the place of the first copy whenever the servers allow it.'),
     mirrorRequest: { type: 'string', description: 'A new value restarts the pods once, if a mirror needs that.' },
+    prefersShare: flag('The volume is shared between nodes as soon as they allow it.'),
+    share: object('Written by Skein. Pods use the volume over NFS.', { slot: integer(0, 'Selects the port.') }),
     mirrorSlot: integer(0, 'Written by Skein. Reserves the port of the mirror.'),
   },
 )
@@ -114,7 +116,7 @@ const status = object(
   },
 )
 
-export const revision = 7
+export const revision = 8
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

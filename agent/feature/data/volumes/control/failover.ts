@@ -13,12 +13,13 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { creationTimeMs, failureTimeMs, isDeadOrFenced, verdictTimeMs } from '../../../../control/object/failed-over.ts'
 import { fencedAfterMs, reactionMs, rebootWaitMs } from '../../../../control/object/failover-timing.ts'
 import { fenceMarkOf } from '../../../../control/object/fencing.ts'
-import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
+import { controllerOf, isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { updateTogether } from '../../../../control/volume-state/client.ts'
 import { awaitsFence, failOver, failoverDueInMs, type Member } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { deadForMs, type Wait } from '../decision/loss.ts'
+import type { Nodes } from '../decision/node-facts.ts'
 import { describeLoss } from '../decision/promote.ts'
 import {
   groupOf,
@@ -50,6 +51,15 @@ function isStranded({ context }: VolumeView, volume: ReplicatedVolume, pod: Pod)
   return isDeadOrFenced(node) && creationTimeMs(pod) < (failureTimeMs(node) ?? 0)
 }
 
+/** A pod that reached its volumes only over the network. Without a site's log, nothing keeps a StatefulSet's pod from running twice. */
+function isDeadClient(view: VolumeView, volume: ReplicatedVolume, pod: Pod, nodes: Nodes): boolean {
+  const name = pod.spec?.nodeName ?? ''
+  const kinds = siteOwnerOf(volume) ? ['ReplicaSet', 'StatefulSet'] : ['ReplicaSet']
+  if (nodes.get(name)?.health !== 'dead' || !kinds.includes(controllerOf(pod)?.kind ?? '')) return false
+  const failedMs = failureTimeMs(view.context.informers.of(nodesRef).get(name)!) ?? 0
+  return creationTimeMs(pod) < failedMs && view.hasOnlyShares(pod)
+}
+
 export async function reconcileFailover(
   view: VolumeView,
   volume: ReplicatedVolume,
@@ -69,6 +79,8 @@ export async function reconcileFailover(
     if (nodes.get(pod.spec!.nodeName!)?.health !== 'ready') await writer.delete(pods, pod, { gracePeriodSeconds: 0 })
     else if (!isDeleting(pod)) await writer.delete(pods, pod)
   }
+  for (const pod of volume.spec.share && volume.spec.policy.failover === 'auto' ? view.clientsOf(volume) : [])
+    if (isDeadClient(view, volume, pod, nodes)) await writer.delete(pods, pod, { gracePeriodSeconds: 0 })
   if (status.promotion && !status.promotion.podsDeleted) {
     await writeState(writer, volume, { ...status, promotion: { ...status.promotion, podsDeleted: true } })
     return undefined
@@ -90,9 +102,9 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
   const set = group.flatMap(({ volumes }) => volumes)
   const nodes = view.nodesFor(set)
   const primary = nodes.get(from)
+  const isUnused = group[0]!.users.length === 0 && view.clientsOf(volume).length === 0
   // The first volume acts for its group. Without a pod there is no reason yet to give up the primary's last writes.
-  if (nameOf(set[0]!) !== nameOf(volume) || (group[0]!.users.length === 0 && primary?.health !== 'out-of-service'))
-    return undefined
+  if (nameOf(set[0]!) !== nameOf(volume) || (isUnused && primary?.health !== 'out-of-service')) return undefined
   const block = (why: string): void => {
     const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see skein volumes promote`
     for (const member of set) view.event(writer, member, 'Warning', 'FailoverBlocked', message)

@@ -21,8 +21,8 @@ import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../../control/object/volume-match.ts'
 import { builtInClasses } from './classes.ts'
-import type { VolumeServices } from './services.ts'
 import { volumeCrds } from './settings.ts'
+import type { VolumeServices } from './volume-view.ts'
 
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'

@@ -105,8 +105,8 @@ async function linkedVolumes(
 ): Promise<ReplicatedVolume[]> {
   const { namespace } = volume.spec.claim
   const claimUids = new Set((await client.resource(persistentvolumeclaims, namespace).list(read)).items.map(uidOf))
-  if (!claimUids.has(volume.spec.claim.uid)) return [volume]
-  const bound = all.filter(({ spec, status }) => status.populated && claimUids.has(spec.claim.uid))
+  if (volume.spec.share || !claimUids.has(volume.spec.claim.uid)) return [volume]
+  const bound = all.filter(({ spec, status }) => status.populated && !spec.share && claimUids.has(spec.claim.uid))
   const groups = (await client.resource(pods, namespace).list(read)).items
     .filter((pod) => !isFinished(pod))
     .map(claimNamesOf)

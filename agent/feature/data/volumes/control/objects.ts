@@ -1,5 +1,6 @@
 /** The objects of a new volume. */
 import {
+  isForManyNodes,
   type ReplicatedVolume,
   replicatedVolumes,
   type VolumeSource,
@@ -35,6 +36,7 @@ export function volumeFor(
       claim: referenceTo(claim),
       policy,
       origin: { mountOptions: storageClass.mountOptions },
+      ...(isForManyNodes(claim) && { prefersShare: true }),
       ...(source && { source }),
     },
     status: { epoch: 1, primary, copies: [] },

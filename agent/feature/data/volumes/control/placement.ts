@@ -72,6 +72,11 @@ export async function reconcilePlacement(
 function demandOf(view: VolumeView, volume: ReplicatedVolume): Demand {
   if (!view.persistentVolumeOf(volume)) return { isUsed: false, isIdle: false }
   const { status } = volume
+  if (volume.spec.share) {
+    // A cordon alone moves no file server, but the eviction of the last pod beside it does.
+    const isUsed = view.clientsOf(volume).some((pod) => pod.spec?.nodeName === status.primary && !isDeleting(pod))
+    return { isUsed: isUsed && !status.handover, isIdle: true }
+  }
   const pods = view.podsOf(volume)
   const bound = pods
     .filter((pod) => !isDeleting(pod) && !isLeftBehind(pod, status))

@@ -34,13 +34,15 @@ import { withScratchMark } from '../../../../worker/volume/local-path/scratch.ts
 import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
+import { wantsShare } from '../decision/sharing.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
 import { classOn, mirrorRefusal, prefersMirror, withMirrorPreference } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
-import type { VolumeServices } from './services.ts'
 import { modeChangesUse } from './settings.ts'
+import { sharingObstacle } from './sharing.ts'
+import type { VolumeServices } from './volume-view.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
@@ -52,7 +54,8 @@ interface Request {
   storageClass: StorageClass
 }
 
-export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): ControllerDefinition {
+export function provisioner(view: VolumeView, services: VolumeServices): ControllerDefinition {
+  const { raiseLevel } = services
   const { informers } = view.context
   const claims = informers.of(persistentvolumeclaims)
   const isOpen = (claim: PersistentVolumeClaim): boolean =>
@@ -81,7 +84,7 @@ export function provisioner(view: VolumeView, { raiseLevel }: VolumeServices): C
       if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
       const name = `pvc-${uidOf(claim)}`
       const volume = view.volumes.get(name)
-      if (volume) return finish(request, volume)
+      if (volume) return finish(request, volume, services)
       // The installer reports the nodes to upgrade.
       if (await raiseLevel()) return retryMs
       if (!prefersMirror(storageClass)) return create(request, name, false)
@@ -165,8 +168,6 @@ async function create(request: Request, name: string, changesMode: boolean): Pro
       'NotMirrored',
       `A failover loses the writes since the last copy, because ${refusal}. To require a mirror, create the PVC with the class mirrored`,
     )
-  if (claim.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
-    writer.event(claim, 'Warning', 'SingleNodeAccess', 'All pods that use this PVC run on the same node')
   return undefined
 }
 
@@ -176,11 +177,21 @@ function isUndecided(view: VolumeView, primary: string): boolean {
   return !isSupportKnown(view, site) || !facts.values().some((node) => node.site === site && node.name !== primary)
 }
 
-async function finish(request: Request, volume: ReplicatedVolume): Promise<number | undefined> {
+async function finish(
+  request: Request,
+  volume: ReplicatedVolume,
+  services: VolumeServices,
+): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const { status } = volume
   if (!status.provisioning || status.trashedAt || view.persistentVolumeOf(volume)) return undefined
   if (status.populated) {
+    if (wantsShare(volume, claim) && !volume.spec.share) {
+      const obstacle = await sharingObstacle(view, volume, services)
+      // No pod may mount the volume before it is shared.
+      if (!obstacle) return retryMs
+      writer.event(claim, 'Warning', 'SingleNodeAccess', `All pods that use this PVC run on the same node: ${obstacle}`)
+    }
     const persistent = persistentVolumeFor(claim, volume, storageClass.reclaimPolicy)
     await writer.create(persistentvolumes, withScratchMark(persistent, claim))
     writer.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${nameOf(volume)}`)

@@ -1,10 +1,19 @@
 import { provisionsFolders } from '../../../../../api/object/local-path.ts'
 import type { ObjectCheck } from '../../../../../api/object/object-check.ts'
-import { protectedClassName, replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
-import { storageclasses } from '../../../../../api/schema/generated/resources.ts'
+import {
+  protectedClassName,
+  replicatedVolumes,
+  sharedAnnotation,
+  volumeDriver,
+} from '../../../../../api/object/volume-kind.ts'
+import { persistentvolumeclaims, storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
-import { guardGrantsLevel, replicatedVolumesLevel } from '../../../../../mesh/log/codec/feature-level.ts'
-import { invalidValue } from '../../../../framework/settings-checks.ts'
+import {
+  guardGrantsLevel,
+  replicatedVolumesLevel,
+  sharedVolumesLevel,
+} from '../../../../../mesh/log/codec/feature-level.ts'
+import { invalidValue, metadataSettings } from '../../../../framework/settings-checks.ts'
 import {
   type Declaration,
   type DeclaredCrds,
@@ -21,6 +30,7 @@ export const volumeCrds: DeclaredCrds = {
 
 export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')
 export const modeChangesUse = levelUse(guardGrantsLevel, 'a volume that changes between a copy and a mirror')
+export const sharedVolumesUse = levelUse(sharedVolumesLevel, 'a volume that is shared between nodes')
 
 const builtInClassNames = ['local-path', 'copied', 'mirrored', protectedClassName]
 
@@ -32,7 +42,11 @@ export function state(): Declaration[] {
   return [
     replicatedVolumesUse,
     modeChangesUse,
+    sharedVolumesUse,
     volumeCrds,
+    metadataSettings([persistentvolumeclaims], 'annotations', {
+      [sharedAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),
+    }),
     // The parameters of a class cannot be changed, so a built-in class could not be applied.
     settingsOfKind(storageclasses, {
       exported: (one) =>

@@ -30,10 +30,18 @@ import { keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/o
 import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
+import type { LevelUse } from '../../../../framework/state/declaration.ts'
 import type { Nodes } from '../decision/node-facts.ts'
 import { setOf } from '../decision/volume-set.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { boundFactsOf, factsOf, nodesOf } from './node-view.ts'
+
+/** What the controllers need of the node, beside the API. */
+export interface VolumeServices {
+  holderReports: HolderReports
+  /** Raises the feature level, by default to that of replicated volumes, or returns what prevents that and what to do. */
+  raiseLevel(use?: LevelUse): Promise<string | undefined>
+}
 
 const byClaim = 'claim'
 export const claimKeyOf = ({ spec: { claim } }: ReplicatedVolume): string => keyFor(claim.namespace, claim.name)
@@ -118,9 +126,20 @@ export class VolumeView {
     return volumeHandleOf(found) === nameOf(volume) ? found : undefined
   }
 
-  /** Pending and terminating pods are included. */
+  /** The pods that must run on the primary. A shared volume has none. */
   podsOf(volume: ReplicatedVolume): Pod[] {
+    return volume.spec.share ? [] : this.clientsOf(volume)
+  }
+
+  /** All pods that name the PVC. Pending and terminating pods are included. */
+  clientsOf(volume: ReplicatedVolume): Pod[] {
     return this.claimOf(volume) ? this.#pods.byIndex(byClaim, claimKeyOf(volume)).filter((pod) => !isFinished(pod)) : []
+  }
+
+  /** Whether all PVCs of the pod are shared volumes, so that none of them decides where it runs. */
+  hasOnlyShares(pod: Pod): boolean {
+    const isShared = (one: ReplicatedVolume): boolean => one.spec.share !== undefined && this.claimOf(one) !== undefined
+    return claimKeysOf(pod).every((key) => this.volumes.byIndex(byClaim, key).some(isShared))
   }
 
   /** The volume and all that share a pod with it. */
@@ -129,7 +148,7 @@ export class VolumeView {
       this.podsOf(member)
         .flatMap(claimKeysOf)
         .flatMap((key) => this.volumes.byIndex(byClaim, key))
-        .filter((other) => this.claimOf(other)),
+        .filter((other) => this.claimOf(other) && !other.spec.share),
     )
   }
 

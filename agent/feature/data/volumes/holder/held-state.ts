@@ -16,7 +16,7 @@ import type { HolderReport } from './report.ts'
 
 export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' | 'reports' | 'log'> {
   stored: Pick<ResourceClient<ReplicatedVolume>, 'get' | 'update'>
-  users: Omit<ReplicatedUsers, 'provide' | 'shutdown'>
+  users: Omit<ReplicatedUsers, 'provide' | 'shutdown' | 'shares'>
   events: EventSink
   plugins: HolderPlugin[]
   /** Changes whenever the cluster's state may have gone back in time. */

@@ -4,6 +4,7 @@
  */
 
 import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Peers } from '../../../../framework/peer-rpc.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
@@ -135,6 +136,8 @@ export interface HolderContext {
   allHeld(): HeldVolume[]
   siteOf(node: string): string | undefined
   storageNetwork?: StorageNetwork
+  /** This node's pods that have a shared volume mounted. */
+  shareClients?(): Pod[]
   /** Any Volume of the cluster, from the local cache. */
   volume(name: string): ReplicatedVolume | undefined
 }

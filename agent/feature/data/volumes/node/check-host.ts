@@ -7,6 +7,7 @@ import type { RequirementResult } from '../../../../framework/feature.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
 import { drbdVersion, mirrorObstacle, textOf } from '../mirror/host.ts'
+import { hasNfsClient } from '../sharing/host.ts'
 import { ownAddressIn } from '../storage-network/address.ts'
 import { drbdPackage } from './drbd-package.ts'
 import { replicaDirectoryObstacle } from './replica-directory.ts'
@@ -15,7 +16,18 @@ type Options = HolderNeeds['options'] & { dataDirectory: string }
 
 export async function checkHost(role: Role, options: object): Promise<RequirementResult[]> {
   if (role === 'edge') return [ok('volumes', 'an edge node holds no volumes of the classes copied and mirrored')]
-  return [...(await checkClasses()), ...checkDisk(options as Options), ...checkNetwork(options as Options)]
+  return [
+    ...(await checkClasses()),
+    await checkSharing(),
+    ...checkDisk(options as Options),
+    ...checkNetwork(options as Options),
+  ]
+}
+
+async function checkSharing(): Promise<RequirementResult> {
+  if (await hasNfsClient()) return ok('shared-volumes', 'the kernel has an NFS 4 client')
+  const cost = 'pods here cannot use shared ReadWriteMany volumes: install the module, and restart Skein'
+  return degraded('shared-volumes', 'this machine lacks the kernel module nfsv4', cost)
 }
 
 function checkDisk({ dataDirectory, replicaDirectory }: Options): RequirementResult[] {

@@ -20,6 +20,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { NodeShares } from '../sharing/node-shares.ts'
 import { untilDrained } from '../shutdown/drain.ts'
 import { handoverWarnings } from '../shutdown/outcome.ts'
 import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
@@ -95,8 +96,11 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     held: (name) => images.get(name) && own.holders.get(name),
     allHeld: () => [...own.holders.values()].filter(({ record }) => record),
   }
+  const shares = new NodeShares(context, { client, volumes, isShuttingDown: (): boolean => shutdown.isShuttingDown })
+  context.shareClients = () => shares.clients.pods()
   const shutdown = new VolumeShutdown(context, own.holders)
   for (const start of starters) plugins.push(await start(context))
+  plugins.push(shares)
   const support = supportPublisher(
     node,
     images,
@@ -112,19 +116,21 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     const origin = source && 'volume' in source ? own.holders.get(source.volume) : undefined
     if (origin?.volume.status.trashedAt) origin.wake()
     support.wake()
+    shares.wake()
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
   volumes().forEach(changed)
   const unsubscribe = siteLogs.onChange(() => {
     for (const { key } of siteLogs.own?.records.list(volumeRecordPrefix) ?? [])
       own.changed(key.slice(volumeRecordPrefix.length))
+    shares.wake()
   })
   const keeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, log })
   support.wake()
   const engine: Engine = {
     context,
     own,
-    warnings: () => [...keeper.failure.warnings, ...handoverWarnings(context)],
+    warnings: () => [...keeper.failure.warnings, ...handoverWarnings(context), ...shares.warnings],
     volumes,
     async stop() {
       const warn = ({ message }: Error): void => log.warn('not all work on volumes has stopped', { error: message })
@@ -141,6 +147,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       await within(stopPatienceMs, stopped, () => new Error('a volume does not respond')).catch(warn)
     },
   }
+  users.shares.provider = shares
   users.provide(providerOf(engine, shutdown, () => support.wake()))
   return engine
 }

@@ -9,6 +9,7 @@ import { Reconciler } from '../../../../framework/reconciler.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Holders } from '../holder/holders.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
+import { unsharedWarnings } from '../sharing/unshared.ts'
 import { ownAddressIn } from '../storage-network/address.ts'
 import type { Engine } from './engine.ts'
 import { applyReplicaDirectory } from './replica-directory.ts'
@@ -88,7 +89,11 @@ export async function start(node: HolderNeeds): Promise<Started<{ holders: Holde
   }
   return {
     gives: { holders },
-    warnings: () => [...settingWarnings(node, diskObstacle), ...(engine?.warnings() ?? [])],
+    warnings: () => [
+      ...settingWarnings(node, diskObstacle),
+      ...(engine?.warnings() ?? []),
+      ...unsharedWarnings(node.localApi.registry.view(), holders.volumes()),
+    ],
     async stop() {
       crds.stop()
       await loader.stop()

@@ -10,6 +10,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
 import type { ImageStore } from '../image/image.ts'
 import { isDrbdUsable } from '../mirror/host.ts'
+import { hasNfsClient } from '../sharing/host.ts'
 
 const noDisk = { bavail: 0, blocks: 0, bsize: 0 }
 
@@ -25,10 +26,12 @@ export function supportPublisher(
   published: () => void,
 ): Reconciler {
   let holdsImages: boolean | undefined
+  let shares: boolean | undefined
   let freeBytes: number | undefined
   return new Reconciler({
     async reconcile() {
       holdsImages ??= node.payload !== undefined && !(await imageObstacle())
+      shares ??= node.replicatedUsers.fileServers !== undefined && (await hasNfsClient())
       const modes: VolumeMode[] = holdsImages ? ['copied'] : []
       if (holdsImages && (await isDrbdUsable())) modes.push('mirrored')
       const { volumeImages } = node.directory
@@ -40,7 +43,12 @@ export function supportPublisher(
         .map((threshold) => thresholdQuantity(threshold, blocks * bsize))
       freeBytes = publishedFreeBytes(Math.max(0, bavail * bsize + removableBytes - Math.max(0, ...reserves)), freeBytes)
       const { storageNetwork } = node.options
-      const text = JSON.stringify({ modes, freeBytes, storageNetwork } satisfies VolumeSupport)
+      const text = JSON.stringify({
+        modes,
+        freeBytes,
+        storageNetwork,
+        shares: shares || undefined,
+      } satisfies VolumeSupport)
       if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return
       const patch = { metadata: { annotations: { [volumeSupportAnnotation]: text } } }
       await client.resource(nodes).patch(node.assignment.nodeName, patch, { type: 'merge' })

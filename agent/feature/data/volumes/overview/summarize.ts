@@ -98,6 +98,7 @@ export function summarizeReplicated(
     state: stateOf(),
     primary: status.primary,
     movingTo: status.handover?.to,
+    shared: spec.share && true,
     epoch: status.epoch,
     policy: { ...spec.policy, copies: wantedCopies(volume) },
     notMirrored: spec.prefersMirror ? notMirroredReason(status, nodes) : undefined,

@@ -31,8 +31,10 @@ export interface VolumeSummary extends Claimed {
   mode: VolumeMode | 'local-path' | 'external'
   /** `retained`: its PV was deleted under the reclaim policy Retain. */
   state: 'ready' | 'retained' | 'creating' | 'moving' | 'degraded' | 'unavailable' | 'unknown'
-  /** The node on which its pods run. */
+  /** The node on which its pods run, or its file server. */
   primary?: string
+  /** Its pods may run on all servers of the site. */
+  shared?: true
   movingTo?: string
   epoch?: number
   policy?: CopyPolicy

@@ -1,4 +1,5 @@
 /** Which volumes leave a server together when it shuts down, and where they can go. Pure. */
+
 import { siteOf } from '../../../../../api/object/site.ts'
 import { holdersOf, modeOf, type ReplicatedVolume, siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolume, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -6,6 +7,7 @@ import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/me
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
+import { servedVolumeOf } from '../../../../worker/model/static-pod.ts'
 import { announceShutdown } from '../decision/handover.ts'
 import { mayPull, type Surroundings, startObstacle } from '../decision/pod-start.ts'
 import { setOf } from '../decision/volume-set.ts'
@@ -27,8 +29,12 @@ export interface ShutdownFacts extends Surroundings {
   persistentVolumeOf(namespace: string, claim: string): PersistentVolume | undefined
 }
 
+export const namesClaimOf = (pod: Pod, { spec: { claim } }: ReplicatedVolume): boolean =>
+  namespaceOf(pod) === claim.namespace && claimNamesOf(pod).includes(claim.name)
+
+/** The only user of a shared volume is its file server. */
 export const usesAny = (pod: Pod, volumes: readonly ReplicatedVolume[]): boolean =>
-  volumes.some(({ spec: { claim } }) => namespaceOf(pod) === claim.namespace && claimNamesOf(pod).includes(claim.name))
+  volumes.some((volume) => (volume.spec.share ? servedVolumeOf(pod) === nameOf(volume) : namesClaimOf(pod, volume)))
 
 export function planShutdown(facts: ShutdownFacts): Group[] {
   const podsOf = (volumes: ReplicatedVolume[]): Pod[] => facts.ownPods.filter((pod) => usesAny(pod, volumes))
@@ -61,6 +67,8 @@ function obstacleOf({ volumes, pods }: Group, node: Node, facts: ShutdownFacts):
       return `${name} has no usable replica of ${claim.name}`
   }
   if (node.spec?.unschedulable) return `${name} is cordoned`
+  // Each primary starts its own file server.
+  if (volumes[0]!.spec.share) return undefined
   for (const pod of pods) {
     if (!controllerOf(pod)) return `no controller would replace the pod ${nameOf(pod)}`
     const bound = claimNamesOf(pod).flatMap((claim) => facts.persistentVolumeOf(namespaceOf(pod), claim) ?? [])

@@ -92,6 +92,7 @@ export function siteHandover(context: HolderContext, bootId: string, occasion = 
       }
     },
     async deletePods({ volumes, pods }, signal) {
+      if (volumes[0]!.spec.share) return
       const left = users.shutdown.pods().filter((pod) => usesAny(pod, volumes))
       await until(() => users.shutdown.remove(left), signal)
       if (siteLogs.own && volumes.some(siteOwnerOf)) await commit((own) => releasedOrdinals(own, pods), signal)

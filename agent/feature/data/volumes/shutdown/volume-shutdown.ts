@@ -71,7 +71,9 @@ export class VolumeShutdown {
     if (this.#sequence) return this.#sequence
     this.#published = { phase: 'flushing', isReceiving: this.#hasLevel }
     this.#primariesBefore = this.#primaries().filter(siteOwnerOf).length
-    this.#sequence = runShutdown(this.#steps(terminated), time)
+    const clientsStopped = this.#stopShareClients(time, terminated)
+    const moved = runShutdown(this.#steps(terminated, clientsStopped), time)
+    this.#sequence = Promise.all([moved, clientsStopped]).then(() => {})
     return this.#sequence
   }
 
@@ -90,10 +92,22 @@ export class VolumeShutdown {
   async beforeAgentStops(): Promise<void> {
     this.#yield.stop()
     const late = (): Error => new Error('the last writes were not copied in time')
-    const isStopping = this.#volumes().length > 0 && (this.#sequence !== undefined || (await this.machine.isStopping()))
+    const isConcerned = this.#volumes().length > 0 || Boolean(this.context.shareClients?.().length)
+    const isStopping = isConcerned && (this.#sequence !== undefined || (await this.machine.isStopping()))
     if (!isStopping) this.#published = { phase: 'leaving' }
     if (isStopping) await within(unannounced.totalMs, this.shutDown(unannounced), late)
     else await within(lastCopyMs, this.#copy(this.#primaries(), AbortSignal.timeout(lastCopyMs)), late)
+  }
+
+  /** Leaves no NFS mount, on which the rest of the shutdown would wait once the network or the file server has stopped. */
+  async #stopShareClients({ podsMs }: ShutdownTime, terminated: Promise<void> | undefined): Promise<void> {
+    const { shareClients, node, log } = this.context
+    await terminated
+    const stop = (pod: Pod): Promise<void> =>
+      node.replicatedUsers.shutdown
+        .suspend([pod], (podsMs * 2) / 3)
+        .catch(({ message }: Error) => log.warn('a shared volume was not unmounted', { error: message }))
+    await Promise.all(shareClients?.().map(stop) ?? [])
   }
 
   get #hasLevel(): boolean {
@@ -150,7 +164,7 @@ export class VolumeShutdown {
     })
   }
 
-  #steps(terminated: Promise<void> | undefined): ShutdownSteps {
+  #steps(terminated: Promise<void> | undefined, clientsStopped?: Promise<void>): ShutdownSteps {
     const { log, peers, node } = this.context
     const { shutdown: worker } = node.replicatedUsers
     return {
@@ -165,6 +179,7 @@ export class VolumeShutdown {
       copy: ({ volumes }, signal) => this.#copy(volumes, signal),
       async stopPods({ volumes }, graceMs) {
         await terminated
+        if (volumes[0]!.spec.share) await clientsStopped
         await worker.suspend(
           worker.pods().filter((pod) => usesAny(pod, volumes)),
           graceMs,

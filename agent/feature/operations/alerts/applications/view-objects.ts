@@ -32,8 +32,8 @@ export function objectsIn({ view, nowMs, nodeCidr, warnings = [] }: ClusterState
       lists.getOrInsertComputed(ref, () => view.list(ref, ref.namespaced ? namespace : undefined)) as T[],
     volumeOf({ spec, status }) {
       if (status?.phase !== 'Bound' || !spec?.volumeName) return undefined
-      const replicated = get<ReplicatedVolume>(replicatedVolumes, spec.volumeName)?.status
-      if (replicated) return { primary: replicated.primary, replicated }
+      const volume = get<ReplicatedVolume>(replicatedVolumes, spec.volumeName)
+      if (volume) return { primary: volume.status.primary, replicated: volume.status, isShared: !!volume.spec?.share }
       const stored = get<PersistentVolume>(persistentvolumes, spec.volumeName)
       const primary = stored && view.list(nodes).find((one) => isPinnedTo(stored, one.metadata.name!))?.metadata.name
       return primary ? { primary } : undefined

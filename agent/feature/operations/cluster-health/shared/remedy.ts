@@ -28,8 +28,8 @@ export const commandsByNeed: Record<Need, string[]> = {
     skein node settings, skein notify add, skein protect, skein recover, skein site lost, skein site rename,
     skein site takeover, skein storage-format switch, skein support-bundle, skein time correct, skein undo,
     skein upgrade confirm, skein upgrade resume-reboots, skein user renew,
-    skein upgrade resume, skein user revoke, skein volumes clone, skein volumes forget, skein volumes manifest,
-    skein volumes purge, skein volumes restore, skein volumes undelete, skein witness set`),
+    skein upgrade resume, skein user revoke, skein volumes clone, skein volumes convert, skein volumes forget,
+    skein volumes manifest, skein volumes purge, skein volumes restore, skein volumes undelete, skein witness set`),
   root: list(`dmesg, skein check, skein import status, skein install, skein rendezvous, skein uninstall, skein unlock,
     systemctl restart`),
 }

@@ -1,4 +1,5 @@
 /** Collects the errors that keep this server's protected pods down. */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Client } from '../../../../../api/client/client.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
@@ -11,6 +12,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import type { RunningNode } from '../../../../framework/feature.ts'
 import type { PodGates } from '../../../../framework/state/pod-gates.ts'
 import type { OwnSiteLog } from '../../../../framework/state/site-logs.ts'
+import { servedVolumeOf } from '../../../../worker/model/static-pod.ts'
 import type { HolderReports } from '../../../data/volumes/index.ts'
 import { guardedPod, isPinned } from '../guarded-pods.ts'
 import type { PodFacts } from './decisions.ts'
@@ -37,6 +39,7 @@ export async function readPods(
         (name) => view.get(persistentvolumeclaims, namespaceOf(pod), name)?.object as PersistentVolumeClaim | undefined,
       )
       .flatMap((claim) => claim?.spec?.volumeName ?? [])
+      .concat(servedVolumeOf(pod) ?? [])
       .filter((name) => records.get<VolumeRecord>(volumeRecordPrefix + name)?.value.status.primary === nodeName)
   const isProtected = (pod: Pod): boolean =>
     !isFinished(pod) &&

@@ -172,3 +172,35 @@ test.each<[string, Partial<ClusterFacts>]>([
 test('a site whose second server is down is not advised to add one', () => {
   expect(check(withStandby({ status: {} })).nodeFailure.map(({ code }) => code)).toEqual(['not-ready'])
 })
+
+test.each([
+  ['auto', 'recovers'],
+  ['manual', 'stops'],
+] as const)('with %s failover, a pod %s if the server of its shared volume dies', (failover, outcome) => {
+  const policy = { failover, everySeconds: 60, copies: 0, maxLossSeconds: 300 }
+  const claim = { namespace: 'app', name: 'data', uid: '' }
+  const volume = {
+    metadata: { name: 'pv' },
+    spec: { mode: 'mirrored' as const, sizeBytes: 1, claim, policy, share: { slot: 0 } },
+    status: {
+      epoch: 1,
+      primary: 'b',
+      populated: true,
+      copies: [],
+      mirror: { peer: 'a', state: 'current' as const, fencings: 0, slot: 0 },
+    },
+    reports: [
+      {
+        node: 'a',
+        volume: 'pv',
+        epoch: 1,
+        capacityBytes: 1,
+        role: 'mirror' as const,
+        mirror: { state: 'disconnected' as const },
+      },
+    ],
+  }
+  const pods = [pod({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] })]
+  const { predictions } = check({ pods, storage: new Map([['app/data', { claim: {}, volume }]]) })
+  expect(predictions?.find(({ failure, node }) => failure === 'death' && node === 'b')?.outcome).toBe(outcome)
+})

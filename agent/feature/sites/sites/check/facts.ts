@@ -90,5 +90,8 @@ export function storageOf(pod: Pod, { storage }: ClusterFacts): Storage[] {
     .map((name) => storage.get(keyFor(namespaceOf(pod), name)) ?? { claim: { metadata: { name } } })
 }
 
+export const unsharedStorageOf = (pod: Pod, facts: ClusterFacts): Storage[] =>
+  storageOf(pod, facts).filter(({ volume }) => !volume?.spec.share)
+
 export const pinsItsNode = (pod: Pod, { replicaSets }: ClusterFacts): boolean =>
   Boolean(replicaSets.get(controllerOf(pod)?.uid ?? '')?.spec?.template?.spec?.nodeName)

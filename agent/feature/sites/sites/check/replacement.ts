@@ -14,7 +14,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
-import { nodeNamed, pinsItsNode, storageOf, workloadOf } from './facts.ts'
+import { nodeNamed, pinsItsNode, unsharedStorageOf, workloadOf } from './facts.ts'
 import { fenceObstacle, grantedRecoveryMs, isResetFor } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
@@ -31,7 +31,7 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   if (pinsItsNode(pod, facts)) return stops('no-matching-node', 'its template sets nodeName')
   if (survivors.length === 0) return withoutSurvivors(scenario)
   let candidates = survivors
-  const storage = storageOf(pod, facts)
+  const storage = unsharedStorageOf(pod, facts)
   for (const { claim, bound } of storage.filter(({ volume }) => !volume)) {
     candidates = candidates.filter((node) => bound && isOnNode(bound, node))
     if (candidates.length === 0) return stops('pvc', `the PVC ${nameOf(claim)} has no replica`)
@@ -79,7 +79,7 @@ function verdictLack(dead: Node, { survivors, hasClusterQuorum }: Scenario): Out
 
 function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenario): Replacement {
   const { facts } = scenario
-  const set = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
+  const set = unsharedStorageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
   const allowed = candidates.filter((node) => matchesNodeAffinity(pod, node))
   if (allowed.length === 0)
     return stops('no-matching-node', `its node selector matches no neighbour of ${nameOf(dead)}`)
@@ -120,10 +120,13 @@ function setsBeside(
 ): { set: ReportedVolume[]; allowed: Node[] }[] {
   return facts.pods
     .filter(
-      (other) => other !== pod && namespaceOf(other) === namespaceOf(pod) && other.spec?.nodeName === nameOf(dead),
+      (other) =>
+        nameOf(other) !== nameOf(pod) &&
+        namespaceOf(other) === namespaceOf(pod) &&
+        other.spec?.nodeName === nameOf(dead),
     )
     .flatMap((other) => {
-      const storage = storageOf(other, facts)
+      const storage = unsharedStorageOf(other, facts)
       const set = storage.flatMap(({ volume }) => volume ?? [])
       const allowed = survivors.filter(
         (node) =>

@@ -1,4 +1,5 @@
 /** What a failure does to each pod and CronJob of a site. Pure. */
+
 import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import type { CronJob } from '../../../../../api/schema/generated/types/batch-v1.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -10,10 +11,11 @@ import { listsAllImages, placePod, schedulerCache, unlistedImages } from '../../
 import { belongsToNode } from './cut.ts'
 import { type ClusterFacts, nodeNamed, workloadOf } from './facts.ts'
 import { type Finding, missingImage } from './finding.ts'
-import { type Failure, type Outcome, stops, subjectOf, type Workload } from './prediction.ts'
+import { type Failure, type Outcome, stops, subjectOf, type Workload, worst } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { replacementOf } from './replacement.ts'
 import type { Scenario } from './scenario.ts'
+import { shareOutcomes, withoutShares } from './shared-volumes.ts'
 import { cronJobOutcome, cronJobsOf, leaseObstacle, podOf, survivorOutcome } from './survivors.ts'
 
 /** Of one pod or CronJob in one failure. */
@@ -38,12 +40,11 @@ export function resultsOf(site: string, scenarios: readonly Scenario[], facts: C
     const { failure } = scenario
     const lost = pods.filter(({ spec }) => spec?.nodeName === failure.node)
     for (const pod of lost) cluster.deletePod(uidOf(pod))
-    const ofPods = pods.map((pod) => ({
-      pod,
-      workload: workloadOf(pod, facts),
-      failure,
-      ...podResult(pod, scenario, cluster),
-    }))
+    const ofPods = pods.map((pod) => {
+      const own = podResult(pod, scenario, cluster)
+      const outcome = worst([own.outcome, ...shareOutcomes(pod, scenario)])
+      return { pod, workload: workloadOf(pod, facts), failure, ...own, outcome }
+    })
     for (const pod of lost) cluster.setPod(pod)
     const ofCronJobs = cronJobs.map((one) => cronJobResult(one, scenario))
     return [...ofPods, ...ofCronJobs]
@@ -61,7 +62,7 @@ function podResult(
     return { outcome: { outcome: 'unknown', code: 'not-ready', reason: `its node ${nodeName} is not ready now` } }
   const lease = leaseObstacle(pod, scenario)
   if (nodeName !== failure.node) return { outcome: lease ?? survivorOutcome(pod, scenario) }
-  const { candidates, ...outcome } = replacementOf(pod, scenario)
+  const { candidates, ...outcome } = replacementOf(withoutShares(pod, facts), scenario)
   if (!candidates) return { outcome }
   const fitting = placePod(pod, candidates, cluster)
   if ('code' in fitting) {

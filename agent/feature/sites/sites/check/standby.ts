@@ -13,6 +13,7 @@ import { subjectOf } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { type Result, resultsOf } from './results.ts'
 import { Scenario, serversOf } from './scenario.ts'
+import { sharesOf } from './shared-volumes.ts'
 
 /** The other findings are about workloads that have no standby, such as a pod with a local-path volume. */
 const aboutStandby: Finding['code'][] = ['no-replica', 'no-room', 'no-matching-node', 'no-failover', 'not-ready']
@@ -73,6 +74,8 @@ const deathOf = (server: Node, site: string, facts: ClusterFacts): Scenario =>
 
 function needsStandby(result: Result, all: Result[], others: Node[], facts: ClusterFacts): boolean {
   const { pod, workload, failure, outcome } = result
+  if (sharesOf(pod, facts).some(({ status }) => status.primary === failure.node) && pod.spec?.nodeName !== failure.node)
+    return true
   if (workload.kind !== 'CronJob' && pod.spec?.nodeName !== failure.node) return false
   if (pinsItsNode(pod, facts) || !others.some((node) => isEligibleNode(pod, node))) return false
   // A workload with a pod on each server often forbids a second pod there, or leaves no room for it.

@@ -14,7 +14,9 @@ import type { Setting } from './problem.ts'
 export interface ObjectFacts extends Omit<Objects, 'fullness'> {
   /** Directly or through other objects. */
   isControlledBy(object: KubernetesObject, owner: KubernetesObject): boolean
-  volumeOf(claim: PersistentVolumeClaim): { name: string; primary: string; replicated?: VolumeState } | undefined
+  volumeOf(
+    claim: PersistentVolumeClaim,
+  ): { name: string; primary: string; replicated?: VolumeState; isShared?: boolean } | undefined
   /** Not filtered by permissions. */
   server(name: string): ServerStatus
 }

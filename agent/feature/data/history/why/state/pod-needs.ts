@@ -24,7 +24,8 @@ export function unmetNeeds(facts: Facts, pod: Pod): Finding[] {
 export function placementObstacles(facts: Facts, pod: Pod): Finding[] {
   const holders = claimNamesOf(pod).flatMap((name) => {
     const claim = facts.get(persistentvolumeclaims, name)
-    return (typeof claim === 'object' && facts.volumeOf(claim)?.primary) || []
+    const volume = typeof claim === 'object' ? facts.volumeOf(claim) : undefined
+    return volume && !volume.isShared ? volume.primary : []
   })
   const selected = (facts.list(nodes) ?? [])
     .filter(({ metadata }) => matchesLabelSelector({ matchLabels: pod.spec!.nodeSelector }, metadata!.labels))

@@ -126,8 +126,8 @@ export class VolumeScene {
     return new Promise((resolve) => setTimeout(resolve, seconds * 1000))
   }
 
-  setRoom(node: string, gibibytes: number): Promise<unknown> {
-    const support = JSON.stringify({ modes: ['copied', 'mirrored'], freeBytes: gibibytes * gibibyte })
+  setRoom(node: string, gibibytes: number, shares?: true): Promise<unknown> {
+    const support = JSON.stringify({ modes: ['copied', 'mirrored'], freeBytes: gibibytes * gibibyte, shares })
     return this.patch(nodes, node, { metadata: { annotations: { [volumeSupportAnnotation]: support } } })
   }
 

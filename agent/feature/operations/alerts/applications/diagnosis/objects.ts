@@ -31,7 +31,7 @@ export interface Objects {
   /** Undefined without the permission. */
   list<T extends KubernetesObject>(ref: ResourceRef<T>): T[] | undefined
   /** Undefined for a volume that is not stored on a particular server. */
-  volumeOf(claim: PersistentVolumeClaim): { primary: string; replicated?: VolumeState } | undefined
+  volumeOf(claim: PersistentVolumeClaim): { primary: string; replicated?: VolumeState; isShared?: boolean } | undefined
   /** The active warning that the PVC is full or nearly full. */
   fullness(claim: PersistentVolumeClaim): { isFull: boolean; remedy: string } | undefined
 }

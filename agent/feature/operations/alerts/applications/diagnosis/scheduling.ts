@@ -35,7 +35,8 @@ export function unscheduled(objects: Objects, pod: Pod): Diagnosis | undefined {
   if (condition?.status !== 'False') return undefined
   const volumes = claimNamesOf(pod).flatMap((name) => {
     const claim = readable(objects, persistentvolumeclaims, name)
-    const { primary, replicated } = (claim && objects.volumeOf(claim)) ?? {}
+    const { primary, replicated, isShared } = (claim && objects.volumeOf(claim)) ?? {}
+    if (isShared) return []
     const isUser = (other: Pod) => other.spec?.nodeName && !isFinished(other) && claimNamesOf(other).includes(name)
     const isExclusive = claim?.spec?.accessModes?.includes('ReadWriteOncePod')
     const holders = objects.list(pods)?.filter(isUser) ?? []

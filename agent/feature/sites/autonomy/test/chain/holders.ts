@@ -97,7 +97,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
 }
 
 /** The shop has one volume. */
-function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide'> {
+function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide' | 'shares'> {
   const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).includes('data'))
   const local = () => podGates.worker?.localPods()?.flatMap(({ pod }) => pod ?? []) ?? []
   const suspension = { hold: () => ({ reason: 'NodeShutdown', message: '' }) }

@@ -1,0 +1,57 @@
+/** Marks a Volume as shared. The nodes do the rest. */
+import { isForManyNodes, type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import { nodes } from '../../../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Watch } from '../../../../control/controller-runtime/controller.ts'
+import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
+import { freeShareSlot, lacksSlot, lacksSupport, wantsShare } from '../decision/sharing.ts'
+import { sharedVolumesUse } from './settings.ts'
+import type { VolumeServices, VolumeView } from './volume-view.ts'
+
+/** Neither an upgrade of another node nor a freed slot queues the volume. */
+const retryMs = 60_000
+
+function isSupported({ context }: VolumeView, { status }: ReplicatedVolume): boolean {
+  return volumeSupportOf(context.informers.of(nodes).get(status.primary) ?? {}).shares === true
+}
+
+/** Raises the feature level if nothing else is in the way. */
+export async function sharingObstacle(
+  view: VolumeView,
+  volume: ReplicatedVolume,
+  { raiseLevel }: VolumeServices,
+): Promise<string | undefined> {
+  if (!isSupported(view, volume)) return lacksSupport(volume.status.primary)
+  return freeShareSlot(view.volumes.list()) === undefined ? lacksSlot : raiseLevel(sharedVolumesUse)
+}
+
+export async function shareVolume(
+  view: VolumeView,
+  volume: ReplicatedVolume,
+  writer: Writer,
+  services: VolumeServices,
+): Promise<number | undefined> {
+  const [claim, { status }, { share, ...spec }] = [view.claimOf(volume), volume, volume.spec]
+  if (!claim || status.trashedAt) return undefined
+  if (share) {
+    // A retained volume was bound to another PVC.
+    if (!isForManyNodes(claim)) await writer.update(replicatedVolumes, { ...volume, spec })
+    return undefined
+  }
+  // A folder that is being converted is still in use.
+  if (!wantsShare(volume, claim) || !(status.provisioning || view.persistentVolumeOf(volume))) return undefined
+  if (view.podsOf(volume).some((pod) => pod.spec?.nodeName) || !isSupported(view, volume)) return undefined
+  if (await sharingObstacle(view, volume, services)) return retryMs
+  const slot = freeShareSlot(view.volumes.list())!
+  await writer.update(replicatedVolumes, { ...volume, spec: { ...spec, share: { slot } } })
+  writer.event(claim, 'Normal', 'Shared', "Pods on all servers of the volume's site can use it")
+  return undefined
+}
+
+export function supportWatch(view: VolumeView): Watch {
+  const updated = (previous: Node, node: Node): string[] =>
+    volumeSupportOf(previous).shares === volumeSupportOf(node).shares ? [] : view.volumes.list().map(nameOf)
+  return { ref: nodes, added: () => [], deleted: () => [], updated }
+}

@@ -1,0 +1,8 @@
+import type { Hooks } from '../../../../framework/feature.ts'
+import { uninstallAfterPods as removeMirrors } from '../mirror/removal.ts'
+import { removeShareRules } from '../sharing/host.ts'
+
+export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (...given) => {
+  await removeShareRules(given[1])
+  await removeMirrors(...given)
+}
