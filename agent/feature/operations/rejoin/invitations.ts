@@ -71,7 +71,7 @@ function awaitedWarning({ membership, liveKeyring }: InvitationSources, former: 
   if (validInvitation(membership, liveKeyring.current, former) !== undefined)
     return nodeAwaited(
       member.name,
-      'it is admitted, and rejoins when it next asks, which it does only while it has no quorum',
+      'it is admitted, and rejoins when it next asks, which it does only while it has no quorum. If the old cluster has quorum again, stop its voters until it has none, and start each after the running ones have rejoined',
       false,
     )
   if (report === undefined) return nodeAwaited(member.name, 'it has not asked to rejoin yet', true)
