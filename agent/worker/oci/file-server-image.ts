@@ -20,6 +20,8 @@ NFS_CORE_PARAM {
   Enable_RQUOTA = false;
   Enable_NFS_Stats = false;
   Plugins_Dir = /lib;
+  Enable_malloc_trim = true;
+  Malloc_trim_MinThreshold = 32;
   # A lock stays reserved for a waiter that has given up, for 5 s more than a lease, until this check finds it.
   Blocked_Lock_Poller_Interval = 1;
   # The flag needs CAP_SYS_RESOURCE.
@@ -38,6 +40,8 @@ NFSV4 {
   Only_Numeric_Owners = true;
   UseGetpwnam = true;
 }
+# A cached file takes 2 kB, and by default 100,000 stay cached.
+MDCACHE { Entries_HWMark = 8000; Chunks_HWMark = 50; Chunks_LWMark = 50; }
 NFS_KRB5 { Active_krb5 = false; }
 DIRECTORY_SERVICES { DomainName = skein.local; Idmapping_Active = false; }
 LOG { COMPONENTS { DBUS = FATAL; IDMAPPER = CRIT; } }
@@ -55,6 +59,7 @@ EXPORT {
   FSAL { Name = VFS; }
 }
 END
+export MALLOC_ARENA_MAX=2
 exec /bin/skein-nfs --library-path /lib --preload /lib/ganesha-fixes.so /bin/ganesha.nfsd \\
   -F -x -f /tmp/ganesha.conf -p /tmp/ganesha.pid -L STDERR
 `

@@ -102,6 +102,12 @@ export class FileServerLab {
       while grep -qs '^State:.[^Z]' /proc/$pid/task/*/status; do sleep 0.2; done`)
   }
 
+  async residentMb(): Promise<number> {
+    return Math.round(
+      Number(await this.server.output("awk '/^VmRSS/ {print $2}' /proc/$(cat /server.pid)/status")) / 1000,
+    )
+  }
+
   /** Mounts a server at `target`, as the worker does: without mount.nfs, and without directory delegations. */
   async mount(client: Machine, target: string, port = settings.port, path = fileServerPath(settings.serverId)) {
     const options = [...fileServerMountOptions, `addr=${serverAddress}`, `port=${port}`].join()

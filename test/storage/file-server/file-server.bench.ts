@@ -31,11 +31,6 @@ async function rateOf({ count, script }: (typeof workloads)[number], folder: str
   return (count * 1e9) / Number(elapsedNs)
 }
 
-async function residentMb(): Promise<string> {
-  const kilobytes = await lab.server.output("awk '/^VmRSS/ {print $2}' /proc/$(cat /server.pid)/status")
-  return (Number(kilobytes) / 1000).toFixed(0)
-}
-
 try {
   // User-Mode Linux would slow the system calls of only one of the servers.
   await lab.open(1, { qemu: {} })
@@ -49,7 +44,7 @@ try {
   await lab.mount(lab.machines[1]!, '/kernel', 2049, '/')
   // This waits for the end of the grace period.
   await lab.machines[1]!.output('touch /own/first /kernel/first')
-  const idleMb = await residentMb()
+  const idleMb = await lab.residentMb()
   const rates = workloads.map(() => ({ own: [] as number[], kernel: [] as number[] }))
   for (let pair = 0; pair < pairs; pair++) {
     const order = pair % 2 ? (['own', 'kernel'] as const) : (['kernel', 'own'] as const)
@@ -65,7 +60,7 @@ try {
     )
     return `${name} ratio ${median}`
   })
-  console.log(`file-server: ${figures.join(', ')}, idle MB ${idleMb}, MB after the load ${await residentMb()}`)
+  console.log(`file-server: ${figures.join(', ')}, idle MB ${idleMb}, MB after the load ${await lab.residentMb()}`)
 } finally {
   await lab.remove()
 }

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Machine } from '../../lab/machine.ts'
+import { until } from '../../lab/until.ts'
 import { FileServerLab, serverAddress } from './file-server-lab.ts'
 
 setDefaultTimeout(600_000)
@@ -130,6 +131,19 @@ test('two writers lose nothing and get no error through a stop, a kill and power
     total += numbers.length
   }
   expect(await one.output('cat /v/counter')).toBe(`${total}`)
+})
+
+test('its memory is below 60 MB again after large writes and a large listing', async () => {
+  await lab.server.output('mkdir /a/data/many; cd /a/data/many; seq 40000 | xargs touch')
+  await lab.stop('TERM')
+  await lab.serve('a')
+  const write = (client: Machine, index: number) =>
+    client.output(`dd if=/dev/zero of=/v/large${index} bs=1M count=128 conv=fsync && rm /v/large${index}`)
+  await Promise.all([one, two].map(write))
+  expect(await one.output('ls -U /v/many | wc -l')).toBe('40000')
+  await until('the server has freed its buffers', async () => (await lab.residentMb()) < 60, 60_000)
+  console.log(`the server has ${await lab.residentMb()} MB`)
+  await lab.server.output('rm -r /a/data/many; btrfs filesystem sync /a')
 })
 
 test('a full volume gives clients an error, and its server still restarts and recovers locks', async () => {
