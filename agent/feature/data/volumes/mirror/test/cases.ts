@@ -79,48 +79,6 @@ export const cases: Record<string, (scene: MirrorScene, primary: SceneNode, peer
     assert.equal(scene.peer, peer)
   },
 
-  async 'kept data: an older disk of the primary does not overwrite an outdated mirror'(scene, primary, peer) {
-    await write(primary, 'older')
-    const rollBack = await primary.snapshotDisk()
-    await write(primary, 'newer')
-    await peer.setCable('pulled')
-    await write(primary, 'alone')
-    await primary.powerOff()
-    await rollBack()
-    await peer.setCable('plugged')
-    await primary.powerOn()
-    await scene.until('the primary asks', async () =>
-      /may have newer data: use/.test((await primary.report())?.error ?? ''),
-    )
-    await scene.failOver(true)
-    await expectServed(scene, peer, 'newer')
-    await scene.untilCurrent()
-    await handOver(scene)
-    await expectServed(scene, primary, 'newer')
-  },
-
-  async "kept data: a deleted volume survives its primary's full disk"(scene, primary, peer) {
-    await write(primary, 'trashed')
-    scene.store({ status: { ...scene.state, trashedAt } })
-    await primary.giveWay()
-    assert.deepEqual([primary.images.list().length, scene.state.purged], [0, undefined])
-    scene.store({ status: { ...scene.state, trashedAt: undefined } })
-    await scene.failOver()
-    await expectServed(scene, peer, 'trashed')
-  },
-
-  async 'kept data: after a day in the trash, the primary is shelved'(scene, primary, peer) {
-    await write(primary, 'shelved')
-    scene.store({ status: { ...scene.state, trashedAt, trashAge: { trashedAt, seconds: 86_400 } } })
-    const image = primary.images.get('v')!
-    await scene.until('it is shelved', () => image.record.isTrimmed === true)
-    assert(!image.isMounted)
-    scene.store({ status: { ...scene.state, trashedAt: undefined, trashAge: undefined } })
-    await scene.untilCurrent()
-    await handOver(scene)
-    await expectServed(scene, peer, 'shelved')
-  },
-
   async 'an older disk of the peer gets the writes that it has forgotten'(scene, primary, peer) {
     const rollBack = await peer.snapshotDisk()
     // btrfs would keep a small file in metadata, which the next write copies.
@@ -322,5 +280,47 @@ ${drbdsetup} connect r0 ipv4:127.0.2.1:7788 ipv4:127.0.2.2:7788 --protocol=C`)
     await scene.until('the former peer has no image', () => peer.images.list().length === 0)
     await handOver(scene)
     await expectServed(scene, spare, 'replaced')
+  },
+
+  async 'kept data: an older disk of the primary does not overwrite an outdated mirror'(scene, primary, peer) {
+    await write(primary, 'older')
+    const rollBack = await primary.snapshotDisk()
+    await write(primary, 'newer')
+    await peer.setCable('pulled')
+    await write(primary, 'alone')
+    await primary.powerOff()
+    await rollBack()
+    await peer.setCable('plugged')
+    await primary.powerOn()
+    await scene.until('the primary asks', async () =>
+      /may have newer data: use/.test((await primary.report())?.error ?? ''),
+    )
+    await scene.failOver(true)
+    await expectServed(scene, peer, 'newer')
+    await scene.untilCurrent()
+    await handOver(scene)
+    await expectServed(scene, primary, 'newer')
+  },
+
+  async "kept data: a deleted volume survives its primary's full disk"(scene, primary, peer) {
+    await write(primary, 'trashed')
+    scene.store({ status: { ...scene.state, trashedAt } })
+    await primary.giveWay()
+    assert.deepEqual([primary.images.list().length, scene.state.purged], [0, undefined])
+    scene.store({ status: { ...scene.state, trashedAt: undefined } })
+    await scene.failOver()
+    await expectServed(scene, peer, 'trashed')
+  },
+
+  async 'kept data: after a day in the trash, the primary is shelved'(scene, primary, peer) {
+    await write(primary, 'shelved')
+    scene.store({ status: { ...scene.state, trashedAt, trashAge: { trashedAt, seconds: 86_400 } } })
+    const image = primary.images.get('v')!
+    await scene.until('it is shelved', () => image.record.isTrimmed === true)
+    assert(!image.isMounted)
+    scene.store({ status: { ...scene.state, trashedAt: undefined, trashAge: undefined } })
+    await scene.untilCurrent()
+    await handOver(scene)
+    await expectServed(scene, peer, 'shelved')
   },
 }
