@@ -12,6 +12,7 @@ import {
   listBackupsCall,
   planForgetCall,
   planReplaceCall,
+  restoreWithOptionsCall,
 } from '../feature/data/backup/volume/model/rpc.ts'
 import { overviewCall } from '../feature/data/volumes/rpc.ts'
 import { convertCall } from '../feature/data/volumes/source/fill/rpc.ts'
@@ -22,6 +23,7 @@ import { serveAdmin } from '../framework/admin-socket/server.ts'
 import { dataDirectoryAt } from '../framework/data-directory.ts'
 import { listVolumesCall } from '../worker/rpc.ts'
 import { runCommandLine } from './command-line.ts'
+import { replacedVolumeWarnings } from './commands/replaced-server.ts'
 
 const { root, run, adminSocket } = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-confirm-')))
 mkdirSync(run)
@@ -39,6 +41,10 @@ const server = await serveAdmin(
       sizeBytes: 5,
       destination: '/mnt/usb',
     })),
+    handle(restoreWithOptionsCall, async function* ({ claim }) {
+      const backup = { time: '2030-01-31T02:00:00.1Z', consistency: 'crash', sizeBytes: 5 }
+      yield { outcome: { claim, node: 's2', destination: '/mnt/usb', backup } } as never
+    }),
     handle(listBackupsCall, () => ({ volumes: [], backups: [], problems: [] })),
     handle(listVolumesCall, () => ({
       folders: ['shop', 'office'].map(
@@ -56,7 +62,24 @@ const server = await serveAdmin(
     handle(invitationTargetsCall, () => ({ lineage: '', keys: [] })),
     handle(
       overviewCall,
-      () => ({ summaries: [{ namespace: 'shop', pvc: 'db', mode: 'local-path', primary: 's2' }] }) as never,
+      () =>
+        ({
+          summaries: [
+            { namespace: 'shop', pvc: 'db', mode: 'local-path', primary: 's2' },
+            {
+              namespace: 'shop',
+              pvc: 'files',
+              mode: 'local-path',
+              primary: 's4',
+              lastBackup: '2030-01-31T02:00:00.1Z',
+            },
+          ],
+          deleted: [
+            { name: 'pvc-older', namespace: 'shop', pvc: 'data', deletedAt: '2030-01-31T01:00:00Z' },
+            { name: 'pvc-newer', namespace: 'shop', pvc: 'data', deletedAt: '2030-01-31T03:00:00Z' },
+            { name: 'pvc-other', namespace: 'shop', pvc: 'db', deletedAt: '2030-01-31T03:00:00Z' },
+          ],
+        }) as never,
     ),
     handle(convertCall, async function* ({ pvc, storageClass }) {
       started.push(pvc)
@@ -167,6 +190,22 @@ test('a restore names the backup that replaces the data, and checks its flags fi
   const restore = 'volumes restore shop/data --replace --dry-run'
   expect(await inScript(restore)).toMatch(/on s2 to the trash.*3f9c1a7b \(2030-01-31T02:00:00Z/s)
   expect(await inScript(`${restore} --as-of soon`)).toStartWith('1 skein: --as-of: expected')
+})
+
+test.each(['--dry-run', '--yes'])('a restore with %s says that the trash has newer data', async (flag) => {
+  const text = await inScript(`volumes restore shop/data --replace ${flag}`)
+  expect(text).toMatch(/^0 .*newer than this backup.*skein volumes undelete pvc-newer/s)
+  expect(text).not.toMatch(/pvc-older|pvc-other/)
+})
+
+test("the replacement of a server names its volumes and their backups' age, and says to keep the disk", async () => {
+  const warnings = (node: string, dataDir = root) =>
+    replacedVolumeWarnings(dataDir, node, Date.parse('2030-01-31T02:30:01Z'))
+  const keep = expect.stringContaining("keep the old server's disk")
+  expect(await warnings('s4')).toEqual([expect.stringMatching(/shop\/files .* 2030-01-31T02:00:00Z \(30m old\)/), keep])
+  expect(await warnings('s2')).toEqual([expect.stringMatching(/shop\/db .* no recorded backup/), keep])
+  expect(await warnings('s5')).toEqual([])
+  expect(await warnings('s4', run)).toEqual([expect.stringContaining('skein volumes list --node s4'), keep])
 })
 
 test('-n limits the list of volumes', async () => {

@@ -48,6 +48,7 @@ import {
   withAbsolutePaths,
 } from '../flags/node-settings.ts'
 import { plannedStart } from '../flags/planned-start.ts'
+import { warnOfReplacedVolumes } from './replaced-server.ts'
 
 type InstallFlags = NodeFlags & {
   unset?: string[]
@@ -149,6 +150,7 @@ export const command: CommandModule<InstallFlags> = {
     await saveProxy(entry !== 'resumes', log)
     const unitFlags = namesFile ? ['--config', file] : []
     const unitFile = await installUnit({ executable, flags: unitFlags, dataDirectory: directory.root })
+    const startedMs = Date.now()
     const invocation = await restartUnit()
     if (embeddedClients()) linkClients(executable, log)
     if (unit?.isDropIn) {
@@ -167,6 +169,12 @@ export const command: CommandModule<InstallFlags> = {
     if (waits) {
       const { node, cluster } = await untilReady({ directory, previous: invocation, timeoutMs, report })
       report(`node ${node} of cluster ${cluster} is ready`)
+    }
+    if (entry === 'joins' && options.join.replace) {
+      // Only a node that has joined knows the volumes. A script has not asked to wait, so a failure is not its error.
+      if (!waits && flags.wait === undefined)
+        await untilReady({ directory, previous: invocation, timeoutMs: 60_000, report: () => {} }).catch(() => {})
+      await warnOfReplacedVolumes(options, startedMs, log)
     }
     if (context.output === 'json') context.print(JSON.stringify({ ...answer, recoveryKeyFile }))
     return 0

@@ -29,6 +29,7 @@ import {
   unitSettings,
 } from '../flags/node-settings.ts'
 import { assertFitsRole } from '../flags/planned-start.ts'
+import { warnOfReplacedVolumes } from './replaced-server.ts'
 
 export const command: CommandModule<NodeFlags> = {
   description:
@@ -69,6 +70,7 @@ export const command: CommandModule<NodeFlags> = {
     try {
       await unlock(options, context.log, stopping.signal)
       await completeOptions(options, flags, configuration)
+      const replacedMs = options.join.replace && !isMember(directory) ? Date.now() : undefined
       await superviseUpgrade(directory, context.log, stopping.signal, () => notifySystemd('READY=1'))
       await superviseSettings(directory, context.log, stopping.signal, () => notifySystemd('READY=1'))
       const combined = await withClusterSettings(configuration.entries, given, options)
@@ -86,6 +88,7 @@ export const command: CommandModule<NodeFlags> = {
       notifySystemd('READY=1')
       using _watchdog = startWatchdog(context.log)
       if (node.firstSecrets !== undefined) context.print(firstSecretsText(node.firstSecrets))
+      if (replacedMs) void warnOfReplacedVolumes(options, replacedMs, context.log)
       await ended
       await node.stop()
       reason = stopping.signal.reason
