@@ -3,7 +3,7 @@ import type { Subcommand } from '../../../../framework/command.ts'
 import { describeVolumeCall } from '../rpc.ts'
 import type { Place } from '../shared/place.ts'
 import { pvcText, type VolumeSummary } from '../shared/summary.ts'
-import { copyStateText, periodText, usageText } from '../shared/text.ts'
+import { copyStateText, periodText, remainingText, usageText } from '../shared/text.ts'
 import { paragraphs, timeText, titledTable } from './text.ts'
 
 export const describe: Subcommand<RunningNodeFlags> = {
@@ -50,6 +50,16 @@ export function descriptionText(volume: VolumeSummary): string {
       'Places that hold or may hold its data:',
       ['KIND', 'NODE', 'STATE', 'NAME', 'DATA AS OF'],
       (volume.places ?? []).map(placeRow),
+    ),
+    titledTable(
+      'Earlier data of this PVC in the trash (see skein volumes undelete):',
+      ['NAME', 'NODES', 'DELETED', 'PURGED IN'],
+      (volume.deleted ?? []).map((one) => [
+        one.name,
+        one.nodes.join(),
+        timeText(one.deletedAt),
+        remainingText(one.remainingMs),
+      ]),
     ),
     version
       ? `To read a version:   skein volumes clone ${version} --to NEW-PVC --node ${diverged[0]!.node}\nTo delete a version: skein volumes purge ${version}`

@@ -9,6 +9,7 @@ import {
 } from '../../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../../test/lab/failure.ts'
 import { manifestFor } from '../../../../worker/volume/local-path/folder-manifest.ts'
+import { descriptionText } from '../command/describe.ts'
 import { VolumeScene } from '../control/test/scene.ts'
 import type { VolumeListing } from '../listing.ts'
 import { planText, runningPrimaryText } from '../shared/promotion.ts'
@@ -129,4 +130,20 @@ test('a PV that is older than a move of its folder is not ready, and a person po
 test('the inventory lists a former member that may have become a holder', async () => {
   const { places } = await describe({ ...(await sources()), possibleHolders: () => ['former'] }, 'shop/data')
   expect(places).toContainEqual({ kind: 'copy', node: 'former', state: 'absent' })
+})
+
+test("a volume's description names the earlier data of its PVC in the trash", async () => {
+  const trashed = (id: string, name: string) => ({
+    id,
+    volume: id,
+    node: 'node-2',
+    owner: { namespace: 'shop', name },
+    remainingMs: 1,
+  })
+  const summary = await describe(
+    await sources([trashed('pvc-earlier', 'data'), trashed('pvc-other', 'files')]),
+    'shop/data',
+  )
+  expect(descriptionText(summary)).toMatch(/in the trash.*pvc-earlier +node-2/s)
+  expect(descriptionText(summary)).not.toContain('pvc-other')
 })

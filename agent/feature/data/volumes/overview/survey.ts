@@ -11,7 +11,7 @@ import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { summarizeTrashedFolder, type VolumeListing } from '../listing.ts'
-import { pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
+import { type DeletedSummary, pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
 import { pvcOf } from './health.ts'
 import { holderNodes, locally, type Sources } from './sources.ts'
 import { summarizeFolder, summarizeReplicated, summarizeStored, summarizeTrashedVolume } from './summarize.ts'
@@ -53,20 +53,25 @@ export async function describe(sources: Sources, name: string): Promise<VolumeSu
   const { summaries, silentNodes } = await overviewOf(sources, stored, volumes, responses)
   const summary = summaries[0]!
   const all = [responses, ...strays.filter((one) => one !== undefined)]
+  const trash = all.flatMap(({ listing }) => listing.trash)
   const places = inventoryOf({
     volume: summary.name,
     state: summary.mode === 'local-path' ? undefined : volumes[0]?.status,
     folderNode: summary.primary,
     reports: all.flatMap(({ reports }) => reports),
     folders: all.flatMap(({ listing }) => listing.volumes),
-    trash: all.flatMap(({ listing }) => listing.trash),
+    trash,
     possibleHolders: sources.possibleHolders(),
     isAwaited: (node) => (holders.has(node) ? responses.silent.has(node) : !strays[others.indexOf(node)]),
     backup: summary.lastBackup ? { takenAtMs: Date.parse(summary.lastBackup) } : undefined,
   })
+  const deleted = deletedOf(trash, sources.holders.volumes()).filter(
+    (one) => one.pvc && pvcText(one) === pvcText(summary),
+  )
   return {
     ...summary,
     places,
+    deleted,
     problems: [...summary.problems, ...silentNodes.map((node) => `${node} does not respond`)],
   }
 }
@@ -123,6 +128,13 @@ async function askNodes(sources: Sources, nodes: string[]): Promise<Responses> {
   return { ...responses, listing }
 }
 
+function deletedOf(trash: VolumeListing['trash'], volumes: ReplicatedVolume[]): DeletedSummary[] {
+  return [
+    ...trash.map(summarizeTrashedFolder),
+    ...volumes.filter(({ status }) => status.trashedAt && !status.purged).map(summarizeTrashedVolume),
+  ]
+}
+
 async function overviewOf(
   sources: Sources,
   stored: VolumeSummary[],
@@ -152,10 +164,7 @@ async function overviewOf(
   }
   return {
     summaries: [...summaries.values()].sort((a, b) => pvcText(a).localeCompare(pvcText(b))),
-    deleted: [
-      ...listing.trash.map(summarizeTrashedFolder),
-      ...volumes.filter(({ status }) => status.trashedAt && !status.purged).map(summarizeTrashedVolume),
-    ],
+    deleted: deletedOf(listing.trash, volumes),
     orphanImages: reports
       .filter(({ role }) => role === 'orphan')
       .map(({ volume, node, capacityBytes }) => ({ name: volume, node, sizeBytes: capacityBytes })),

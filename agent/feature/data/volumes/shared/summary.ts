@@ -48,6 +48,8 @@ export interface VolumeSummary extends Claimed {
   problems: string[]
   /** Only in the description of one volume. */
   places?: Place[]
+  /** Only in the description of one volume: the volumes in the trash that had a PVC of the same name. */
+  deleted?: DeletedSummary[]
 }
 
 export interface DeletedSummary extends Claimed {

@@ -3,6 +3,7 @@ import { pinned } from '../../../../../framework/command/long-command.ts'
 import { askNode, nodeItems } from '../../../../../framework/command/running-node.ts'
 import { isBareDate, parseTime, timeForms } from '../../../../../framework/command/time.ts'
 import { CommandError, type Subcommand } from '../../../../../framework/command.ts'
+import type { DeletedSummary } from '../../../volumes/index.ts'
 import { isRepositoryPath } from '../model/backup.ts'
 import { planReplaceCall, type RestoreRequest, restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
@@ -49,19 +50,40 @@ export const restore: Subcommand<RestoreFlags> = {
     return [
       `move the present data of ${claim} on ${node} to the trash`,
       `restore the backup ${id.slice(0, 8)} (${time.slice(0, 19)}Z, ${sizeText(sizeBytes)}) from ${destination}`,
+      ...newerData(await trashOf(flags, claim), time).map((text) => `not restore ${text}`),
     ]
   },
   async run(flags, [claim], context) {
     const { node, replace, partial } = flags
     const request = requestOf(flags, claim)
     const target = await unlock(flags)
+    // Afterwards, the trash also has the data that this command replaces.
+    const trash = replace && context.output === 'text' ? await trashOf(flags, claim!) : []
     const call = (node ?? replace ?? partial) ? restoreWithOptionsCall : restoreCall
     const updates = flags.remote
       ? restoreRemotely(await pinned(target), request, context)
       : nodeItems(flags, call, request)
     const outcomes = await follow(updates, 'restored from', 'no volume is lost', context)
+    for (const { backup } of outcomes)
+      for (const text of backup ? newerData(trash, backup.time) : []) context.print(`the PVC lacks ${text}`)
     return outcomes.some(({ problem }) => problem) ? 1 : 0
   },
+}
+
+async function trashOf(flags: RestoreFlags, claim: string): Promise<DeletedSummary[]> {
+  const { volumeOverviewCall } = await import('../../../volumes/index.ts')
+  // A hint must not prevent a restore.
+  const overview = await askNode(flags, volumeOverviewCall).catch(() => undefined)
+  return overview?.deleted.filter(({ namespace, pvc }) => `${namespace}/${pvc}` === claim) ?? []
+}
+
+function newerData(trash: DeletedSummary[], backupTime: string): string[] {
+  return trash
+    .filter(({ deletedAt = '' }) => Date.parse(deletedAt) > Date.parse(backupTime))
+    .map(
+      ({ name, namespace, deletedAt }) =>
+        `the data in the trash that was deleted at ${deletedAt!.slice(0, 19)}Z, and may be newer than this backup: get it with skein volumes undelete ${name} --pvc ${namespace}/NEW-PVC`,
+    )
 }
 
 function requestOf(flags: RestoreFlags, claim: string | undefined): RestoreRequest {
