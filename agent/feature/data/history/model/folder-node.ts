@@ -12,12 +12,22 @@ import { keyOf, parsedObject } from './stored-object.ts'
 export async function lastNodeOf(
   past: TransactionHistory,
   now: Revision,
-  { metadata, spec }: ApiObject,
+  claim: ApiObject,
 ): Promise<string | undefined> {
+  const terms = (await lastVolumeOf(past, now, claim))?.spec?.nodeAffinity?.required?.nodeSelectorTerms
+  const hostname = terms?.[0]?.matchExpressions?.find((one) => one.key === 'kubernetes.io/hostname')
+  return hostname?.values?.[0] ?? claim.metadata.annotations?.[selectedNodeAnnotation]
+}
+
+/** The PV of a PVC just before its last change, which is its removal if it is gone. */
+export async function lastVolumeOf(
+  past: TransactionHistory,
+  now: Revision,
+  { spec }: ApiObject,
+): Promise<PersistentVolume | undefined> {
   const key = keyOf('persistentvolumes', '', String(spec?.volumeName))
   const [last] = await past.before(now + 1, 1, [{ from: key, to: key }])
-  const volume = last && parsedObject((await past.valuesAt([key], last.revision - 1))[0]?.value)
-  const terms = (volume as PersistentVolume | undefined)?.spec?.nodeAffinity?.required?.nodeSelectorTerms
-  const hostname = terms?.[0]?.matchExpressions?.find((one) => one.key === 'kubernetes.io/hostname')
-  return hostname?.values?.[0] ?? metadata.annotations?.[selectedNodeAnnotation]
+  return (
+    last && (parsedObject((await past.valuesAt([key], last.revision - 1))[0]?.value) as PersistentVolume | undefined)
+  )
 }

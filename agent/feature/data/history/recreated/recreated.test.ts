@@ -12,7 +12,6 @@ import {
   services,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
-import { messageOf } from '../../../../../test/lab/failure.ts'
 import { helmCharts } from '../../../applications/helm/index.ts'
 import { admissionPlugins } from '../../volumes/flux-pruning.ts'
 import { awaitedUndo } from '../model/reconcilers.ts'
@@ -229,7 +228,8 @@ test.each([
   const annotations = { 'meta.helm.sh/release-name': 'db' }
   await apply(statefulsets, { ...statefulSet({ replicas: 1 }), metadata: { name: 'db', annotations } })
   expect(await phase()).toBe(expected)
-  if (expected === 'Bound') expect(await messageOf(t.reverse({ revision }))).toContain(`${volume} is in the trash`)
+  if (expected === 'Bound')
+    expect((await t.reverse({ revision })).obstacles[0]?.message).toContain(`skein volumes undelete ${volume}`)
   else {
     await t.reverse({ revision })
     expect([await phase(), t.data()]).toEqual(['Bound', [volume]])

@@ -145,10 +145,11 @@ export function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): 
   const volume = planned ? planned.wanted : now
   const ref = (volume as PersistentVolume | undefined)?.spec?.claimRef
   if (volume === undefined || (ref && (ref.namespace !== name.namespace || ref.name !== name.name))) {
-    plan.note(
-      key,
-      `is restored without its data: volume ${volumeName} ${volume ? 'belongs to another PVC' : 'is gone'}`,
-    )
+    const time = plan.lastBackups.get(key)
+    // Without the time, a restore would take a backup of the new, empty volume.
+    const restore = `skein volumes restore ${name.namespace}/${name.name} --replace --as-of ${time?.slice(0, 19)}Z`
+    const gone = time ? `is gone. To get its last backup, stop the workload and run ${restore}` : 'is gone'
+    plan.note(key, `is restored without its data: volume ${volumeName} ${volume ? 'belongs to another PVC' : gone}`)
     return [...bindingAnnotations, ['spec', 'volumeName']]
   }
   if (now === undefined || !ref?.uid) return bindingAnnotations

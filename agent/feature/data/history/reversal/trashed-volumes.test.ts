@@ -1,12 +1,16 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import type { Authorizer } from '../../../../../api/auth/authorizer.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { trailersText } from '../../../../../api/object/trailers.ts'
 import {
   persistentvolumeclaims as claims,
   namespaces,
   persistentvolumes,
+  services,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
 import { messageOf } from '../../../../../test/lab/failure.ts'
+import type { ReversalStatus } from '../shared/kinds.ts'
 import { claim, claimSpec, namespace, policyPatch, statefulSet, VolumeCluster } from '../test/volume-cluster.ts'
 
 let t: VolumeCluster
@@ -120,4 +124,64 @@ test('a PVC whose retained PV was deleted waits for the orphaned folder', async 
   const { unfinished } = await t.reverse({ revision })
   expect(unfinished?.[0]?.message).toContain(`skein volumes manifest ${id} --node node-0`)
   expect(await state()).toEqual(['Pending', [id], 0])
+})
+
+test('undo names the last backup of a volume that is gone', async () => {
+  const annotations = { 'skein.local/last-backup': '2030-01-31T02:00:00.1Z' }
+  await t.patch(persistentvolumes, id, { metadata: { annotations } })
+  const revision = await t.delete(claims, 'a')
+  await t.trash.purge(id)
+  expect((await t.reverse({ revision })).notes.join()).toContain(
+    'restore shop/a --replace --as-of 2030-01-31T02:00:00Z',
+  )
+})
+
+const obstaclesOf = async (revision: number) =>
+  (await t.reverse({ revision })).obstacles.map(({ message }) => message).join()
+
+test('undo leads to the data of a namespace that was created again', async () => {
+  const revision = await t.delete(namespaces, namespace)
+  await t.create(namespaces, { metadata: { name: namespace, labels: { again: 'yes' } } })
+  await t.create(claims, claim('a'))
+  expect(await obstaclesOf(revision)).toContain(`skein volumes undelete ${id} --pvc shop/a`)
+  await t.delete(claims, 'a')
+  await t.undelete({ id, pvc: 'shop/a' })
+  await t.settle()
+  expect(await t.volumeOf('a')).toBe(id)
+  expect(await obstaclesOf(revision)).not.toContain('undelete')
+})
+
+test('undo leads to the data that went with a StatefulSet that was created again', async () => {
+  const retention = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } }
+  await t.create(statefulsets, statefulSet({ replicas: 1, ...retention }))
+  const undelete = `run skein volumes undelete ${await t.volumeOf('data-db-0')} --pvc shop/data-db-0`
+  const revision = await t.delete(statefulsets, 'db')
+  await t.create(statefulsets, statefulSet({ replicas: 1 }))
+  expect(await obstaclesOf(revision)).toContain(`(save what was written to it first), and ${undelete}`)
+  await t.patch(statefulsets, 'db', { spec: { replicas: 0 } })
+  await t.delete(claims, 'data-db-0')
+  expect(await obstaclesOf(revision)).toContain(`To get the data back, ${undelete}`)
+})
+
+/** As `kubectl replace --force`, whose requests belong to one command. */
+async function replaceForcibly(ref: ResourceRef, name: string, object: object): Promise<ReversalStatus> {
+  await t.of(ref).delete(name)
+  const deletion = t.past.operations.findLast(({ author }) => author.user === 'alice')!.revision
+  while ((await t.of(ref).list()).items.length > 0) await new Promise((resolve) => setTimeout(resolve, 100))
+  const revisions = [deletion, await t.create(ref, object)]
+  for (const operation of t.past.operations)
+    if (revisions.includes(operation.revision)) operation.message += trailersText({ session: 'replace' })
+  return t.reverse({ revision: deletion, command: true })
+}
+
+test('the undo of a forced replacement leads to the data, and keeps the new address of a Service', async () => {
+  const { obstacles } = await replaceForcibly(claims, 'a', claim('a'))
+  expect(obstacles[0]?.message).toContain(`skein volumes undelete ${id} --pvc shop/a`)
+  const service = (port: number, clusterIP: string) => ({
+    metadata: { name: 'db' },
+    spec: { clusterIP, ports: [{ port }] },
+  })
+  await t.create(services, service(80, '10.43.0.80'))
+  expect((await replaceForcibly(services, 'db', service(81, '10.43.0.81'))).obstacles).toEqual([])
+  expect((await t.of(services).get('db')).spec).toMatchObject(service(80, '10.43.0.81').spec)
 })

@@ -8,7 +8,7 @@ import type { ApiObject } from '../../../../../api/object/object.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { localPathProvisioner, provisionerAnnotation } from '../../../../control/object/volume-match.ts'
 import type { VolumeListing } from '../../volumes/index.ts'
-import { lastNodeOf } from '../model/folder-node.ts'
+import { lastNodeOf, lastVolumeOf } from '../model/folder-node.ts'
 import { awaitedUndo, isReconciled } from '../model/reconcilers.ts'
 import { keyOf, living, nameOf, volumeResource } from '../model/stored-object.ts'
 import type { Obstacle } from '../shared/kinds.ts'
@@ -91,13 +91,16 @@ function belongsTo(plan: Plan, trashed: Origin, { metadata }: ApiObject): boolea
   return namespace.metadata.uid === trashed.namespaceUid && (isSameClaim || isFirstClaim)
 }
 
-/** Fills `plan.trashed` for the PVCs that the plan recreates. */
+/** Fills `plan.trashed` and `plan.lastBackups` for the PVCs that the plan recreates. */
 export async function findTrashedVolumes(plan: Plan): Promise<void> {
   const recreated = [...plan.steps.values()].filter(({ name, now }) => name.resource === claims && !now)
   await Promise.all(
     recreated.map(async ({ key, wanted }) => {
       const lookup = await lookInTrash(plan, wanted!)
-      if (lookup) plan.trashed.set(key, lookup)
+      if (lookup) return void plan.trashed.set(key, lookup)
+      const volume = await lastVolumeOf(plan.inquiry.past, plan.inquiry.store.revision, wanted!)
+      const time = volume?.metadata?.annotations?.['skein.local/last-backup']
+      if (time) plan.lastBackups.set(key, time)
     }),
   )
 }

@@ -20,21 +20,13 @@ import {
   refuseIrreversibleCommand,
 } from './command.ts'
 import { claims, definitions } from './data/cluster-state.ts'
+import { type Change, isReplaced, reportEarlierData } from './earlier-data.ts'
 import { reportReplacedClaim } from './former-volume.ts'
 import { refusePartOfHelmRun } from './helm.ts'
 import { isSameContent } from './plan/content.ts'
 import { Plan } from './plan/plan.ts'
-import { createDependents } from './recreation.ts'
+import { createDependents, serviceAddresses } from './recreation.ts'
 import { isReinstalled, isSupersededRelease, returnCompanions } from './reinstallation.ts'
-
-/** What a command did to one object, from its first operation on it to its last. */
-interface Change {
-  key: string
-  first: Revision
-  last: Revision
-  before?: ApiObject
-  after?: ApiObject
-}
 
 /** Throws AdminRefusal if there is nothing to undo, and ApiError 403 if the user may not read part of it. */
 export async function planUndo(inquiry: QueryContext, spec: ReversalSpec, isPreview = false): Promise<Plan> {
@@ -60,19 +52,21 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec, isPrev
   }
   let hasChanged = false
   let hasReplacedClaim = false
-  const deleted: Change[] = []
+  const removals: Change[] = []
   for await (const change of changesOf(plan, operations)) {
     hasChanged = true
     const { key, before, after } = change
     const now = living(plan.present(key))
     if (before && !after && now && (await reportReplacedClaim(plan, key, before, now))) hasReplacedClaim = true
     else await takeBack(plan, change)
-    if (after === undefined) deleted.push(change)
+    if (after === undefined || isReplaced(change)) removals.push(change)
   }
+  const deleted = removals.filter(({ after }) => after === undefined)
   if (plan.obstacles.length === 0) {
     for (const change of deleted) if (await reportReplacedClaimsOf(plan, change)) hasReplacedClaim = true
     await createWhatWentWith(plan, deleted)
   }
+  await reportEarlierData(plan, removals)
   if (plan.steps.size + plan.obstacles.length + plan.terminating.size + plan.unfinished.size > 0) return plan
   if (hasReplacedClaim) throw new AdminRefusal(`revision ${named.revision} cannot be undone: ${[...plan.notes].at(-1)}`)
   if (isHold(named))
@@ -119,13 +113,17 @@ async function* changesOf(plan: Plan, operations: readonly Outline[]): AsyncGene
   }
 }
 
-async function takeBack(plan: Plan, { key, before, after, last }: Change): Promise<void> {
+async function takeBack(plan: Plan, change: Change): Promise<void> {
+  const { key, before, after, last } = change
   const now = living(plan.present(key))
   if (now === undefined) {
     if (before && after) plan.refuse(key, 'it was deleted since: undo that first')
     else if (before) plan.create(key, before)
-  } else if (before && after) plan.change(key, { before, after, now })
-  else {
+  } else if (before && after) {
+    // A replaced Service has a new address, which cannot be changed.
+    const isNewService = nameOf(key)!.resource === 'services' && isReplaced(change)
+    plan.change(key, { before, after, now }, isNewService ? serviceAddresses : [])
+  } else {
     const isSame = isSameContent((before ?? after)!, now, plan.definitionOf(key), [['metadata', 'finalizers']])
     const later = isSame ? undefined : await newestByPerson(plan.inquiry, key, last)
     // Its reconciler has already created it again, and would overwrite the earlier version.
@@ -201,7 +199,7 @@ async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change
   const { resource, namespace, name } = nameOf(key)!
   const isNamespace = resource === 'namespaces'
   if (plan.present(key) === undefined || (namespace === '' && !isNamespace)) return false
-  let isReplaced = false
+  let isFound = false
   const present = plan.inquiry.registry.cache.of(keyOf(claims, '', '')).list(isNamespace ? name : namespace)
   const keys: string[] = []
   for (const claim of present) if (await plan.inquiry.rights.mayRead(claim.key, first - 1)) keys.push(claim.key)
@@ -209,7 +207,7 @@ async function reportReplacedClaimsOf(plan: Plan, { key, first, before }: Change
     const now = living(plan.present(claimKey))
     if (claim === undefined || claim === 'unknown' || now === undefined) continue
     const wentWithIt = isNamespace || claim.metadata.ownerReferences?.some(({ uid }) => uid === before?.metadata.uid)
-    if (wentWithIt && (await reportReplacedClaim(plan, claimKey, claim, now))) isReplaced = true
+    if (wentWithIt && (await reportReplacedClaim(plan, claimKey, claim, now))) isFound = true
   }
-  return isReplaced
+  return isFound
 }

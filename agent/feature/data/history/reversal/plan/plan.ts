@@ -41,6 +41,8 @@ export class Plan {
   readonly unfinished = new Map<string, string>()
   /** By key, the recreated PVCs whose volume is, or may be, in a node's trash. */
   readonly trashed = new Map<string, TrashLookup>()
+  /** By key, the time of the last backup of the recreated PVCs whose volume is not in the trash. */
+  readonly lastBackups = new Map<string, string>()
   #bytes = 0
 
   /** `message` describes the operation in the log. `command` is the command line that repeats it. */
