@@ -27,9 +27,10 @@ export const networkFlags = flagGroup({
     parse: (text, flag) => (text === 'auto' || text === 'always' ? text : refuse(flag, text, 'auto or always')),
   }),
   hostIp: flag('--host-ip <which>', {
-    help: "the Node's first address and its pods' hostIP: overlay, or lan if all nodes share one network",
+    help: "the Node's first address and its pods' hostIP: overlay, lan (if all nodes share one network), or auto (in a new cluster, lan for the first address only)",
     isRemote: true,
-    default: 'overlay',
-    parse: (text, flag) => (text === 'overlay' || text === 'lan' ? text : refuse(flag, text, 'overlay or lan')),
+    default: 'auto',
+    parse: (text, flag) =>
+      text === 'auto' || text === 'overlay' || text === 'lan' ? text : refuse(flag, text, 'auto, overlay or lan'),
   }),
 })

@@ -86,6 +86,8 @@ export interface WorkerOptions extends LabelsAndTaints {
   secondary?: () => { podCidr: string; nodeAddress: string } | undefined
   /** If it returns an address, that is status.hostIP instead, and the Node's first address. */
   lanAddress?: () => string | undefined
+  /** The Node's first address, if it has no other ExternalIP of that family. It does not change status.hostIP. */
+  fallbackExternalIp?: () => string | undefined
   externalAddresses?: () => readonly string[]
   /** See MachineOptions. Absent: there is no other release. */
   tellsPrivateApart?: () => boolean

@@ -4,7 +4,7 @@ import { messageOf } from '../lab/failure.ts'
 import { Lab } from '../lab/lab.ts'
 import { deployEverywhere, untilAllReach } from '../lab/pod-paths.ts'
 import type { Server } from '../lab/server.ts'
-import { until } from '../lab/until.ts'
+import { until, untilEqual } from '../lab/until.ts'
 
 setDefaultTimeout(300_000)
 
@@ -35,6 +35,26 @@ test("a namespace's usage comes from all nodes, and only its own users see it", 
   expect(await messageOf(get('namespaceusage', 'kube-system'))).toContain('cannot list resource "pods"')
   expect(await messageOf(get('nodeusage', 'first'))).toContain('cannot get resource "nodes"')
   expect(await first.ask('usage')).toMatch(/^memory +[\d.]+ [MGT]iB/m)
+})
+
+test('programs find the LAN addresses in the Nodes of a new cluster, and not in those of an upgraded one', async () => {
+  const fields = [
+    '.status.addresses[0].address',
+    '.metadata.annotations.network\\.rook\\.io/mon-ip',
+    '.status.addresses[?(@.type=="InternalIP")].address',
+  ]
+  const addressesOf = (name: string) => () =>
+    first.kubectl(['get', 'node', name, '-o', `jsonpath=${fields.map((field) => `{${field}}`).join(', ')}`])
+  await first.kubectl(['annotate', 'node', 'second', '--overwrite', 'network.rook.io/mon-ip=192.168.8.12'])
+  await untilEqual('the first node', addressesOf('first'), '192.168.7.11, 192.168.7.11, 10.44.0.1 192.168.7.11')
+  await untilEqual('the second node', addressesOf('second'), '192.168.7.12, 192.168.8.12, 10.44.0.2 192.168.7.12')
+  await first.kubectl(['delete', 'configmap', 'skein-safeguards', '-n', 'kube-system'])
+  await untilEqual('as in earlier releases', addressesOf('first'), '10.44.0.1, , 10.44.0.1 192.168.7.11')
+  await untilEqual(
+    "the administrator's choice",
+    addressesOf('second'),
+    '10.44.0.2, 192.168.8.12, 10.44.0.2 192.168.7.12',
+  )
 })
 
 /** Counts the unencrypted packets for pods that pass the first server's network interface during the action. */

@@ -57,7 +57,8 @@ export function servicePermit(owners: PortOwners, service: Service, nodeName: st
   const overlays = ['IPv4', 'IPv6'].map((family) =>
     all.find(({ type, address }) => type === 'InternalIP' && familyOfText(address) === family),
   )
-  const others = all.filter((one) => !overlays.includes(one)).map(({ address }) => address)
+  // The LAN address can be listed with both types.
+  const others = [...new Set(all.filter((one) => !overlays.includes(one)).map(({ address }) => address))]
   const further = servable(service, others).filter((one) => !served.includes(one) && !externalIPs.includes(one))
   permit.moreAddresses.push(...further)
   for (const address of further)

@@ -10,6 +10,7 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { isEligibleNode } from '../../control/object/eligible-node.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
+import { hasSafeguards } from '../../framework/settings.ts'
 import type { PodGates } from '../../framework/state/pod-gates.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
@@ -58,13 +59,16 @@ export async function start(
   const { mesh } = node
   const { hostIp, nodeIps } = node.options
   const { has: isOverlay } = new MeshAddresses(node.assignment)
+  const lan = () => lanAddress(isOverlay, nodeIps, undefined, node.ranges.families[0]!.family)
+  // In an upgraded cluster, programs may depend on the addresses that they have always found.
+  const listsLan = () => hostIp === 'auto' && node.localApi && hasSafeguards(node.localApi.registry.view())
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: mesh.clock }),
     client,
     isEdge: node.role === 'edge',
     isEligibleNode,
-    lanAddress:
-      hostIp === 'lan' ? () => lanAddress(isOverlay, nodeIps, undefined, node.ranges.families[0]!.family) : undefined,
+    lanAddress: hostIp === 'lan' ? lan : undefined,
+    fallbackExternalIp: () => (listsLan() ? lan() : undefined),
     branch: node.siteSwitch,
     podGates: node.podGates,
     clockSkewMs: () => mesh.skewMs,

@@ -18,6 +18,7 @@ export interface MachineOptions {
   externalIps?: readonly string[]
   limits?: NodeLimits
   lanAddress?: () => string | undefined
+  fallbackExternalIp?: () => string | undefined
   /** As they are now: they may change while the node runs. */
   externalAddresses: () => readonly string[]
   /** False while nodes of release 0.1 may take part: they look for private addresses among the external ones. */
@@ -39,15 +40,14 @@ export function readMachine(options: MachineOptions): MachineInfo {
     get addresses() {
       const own = publicFirst(options.externalAddresses())
       const isInternal = (address: string) => options.tellsPrivateApart() && isOnlyOurs(address)
-      const lan = options.lanAddress?.()
+      const external = [...new Set([...(options.externalIps ?? []), ...own.filter((address) => !isInternal(address))])]
+      const lan = options.lanAddress?.() ?? unlessFamilyIn(external, options.fallbackExternalIp?.())
       return [
         // The first InternalIP must stay the overlay address: other nodes route by it, and scrapers connect to it.
         ...(lan ? [{ type: 'ExternalIP', address: lan }] : []),
         ...overlayAddresses(options).map((address) => ({ type: 'InternalIP', address })),
         ...own.filter(isInternal).map((address) => ({ type: 'InternalIP', address })),
-        ...[...new Set([...(options.externalIps ?? []), ...own.filter((address) => !isInternal(address))])]
-          .filter((address) => address !== lan)
-          .map((address) => ({ type: 'ExternalIP', address })),
+        ...external.filter((address) => address !== lan).map((address) => ({ type: 'ExternalIP', address })),
         { type: 'Hostname', address: hostname() },
       ]
     },
@@ -78,6 +78,9 @@ export function hostIps(options: OwnAddresses): string[] {
     lan && familyOfText(lan) === familyOfText(address) ? lan : address,
   )
 }
+
+const unlessFamilyIn = (others: readonly string[], address: string | undefined): string | undefined =>
+  address && others.some((other) => familyOfText(other) === familyOfText(address)) ? undefined : address
 
 const isOnlyOurs = (text: string) => isPrivate(addressOf(text))
 

@@ -19,6 +19,7 @@ import { type LabelsAndTaints, withLabelsAndTaints } from './labels-and-taints.t
 import { maxListedImages } from './listed-images.ts'
 import { NodeLease } from './node-lease.ts'
 import { clockCondition, type MachineInfo, newNode, nodeConditions, nodeLabels, type Readiness } from './node-object.ts'
+import { rookAnnotationPatch } from './rook-address.ts'
 
 export interface RegistrationOptions {
   client: Client
@@ -216,12 +217,14 @@ export class NodeRegistration {
       daemonEndpoints: { kubeletEndpoint: { Port: kubeletPort ?? 10250 } },
     }
     // Addresses are merged by their type, so that several of one type need the whole list to be replaced.
-    const addresses = [...facts.addresses, { $patch: 'replace' }]
+    const addresses = [...status.addresses!, { $patch: 'replace' }]
     // The leader holds a status back for a second, unless it has a cause: pods wait for this one.
     const cause = this.#lastWritten === '' || !isTrue ? node.metadata?.resourceVersion : undefined
+    // An edge node may not set this annotation.
+    const annotations = this.#options.isEdge ? undefined : rookAnnotationPatch(node, status.addresses!)
     const written = await resource.patch(
       nodeName,
-      { status: { ...status, ...offer, addresses } },
+      { ...(annotations && { metadata: { annotations } }), status: { ...status, ...offer, addresses } },
       { type: 'strategic', cause },
       'status',
     )
