@@ -254,6 +254,14 @@ testOnNode('what a worker refuses, and what it takes along', import.meta.path, {
       const script = 'test -b /dev/raw && head -c 13 /dev/raw'
       const pod = await node.ended('device', { volumes, containers: [shell(script, { volumeDevices })] })
       expect(await node.logs(pod, 'main')).toBe('on the device')
+      // Rook passes a device on in this way to the container that prepares an OSD.
+      const volumeMounts = [{ name: 'bridge', mountPath: '/mnt' }]
+      const bridged = await node.ended('bridged', {
+        volumes: [...volumes, { name: 'bridge', emptyDir: { medium: 'Memory' } }],
+        initContainers: [shell('cp -a /dev/raw /mnt/raw', { name: 'copy', volumeDevices, volumeMounts })],
+        containers: [shell('head -c 13 /mnt/raw', { volumeMounts, securityContext: { privileged: true } })],
+      })
+      expect(await node.logs(bridged, 'main')).toBe('on the device')
       await node.createPod('mounted', {
         volumes,
         containers: [shell(forever, { volumeMounts: [{ name: 'raw', mountPath: '/raw' }] })],

@@ -8,7 +8,7 @@ import { output } from '../lab/command.ts'
 const buildMs = 3 * 3600_000
 
 /** The Go module in a folder beside this file. */
-function goModule(name: string) {
+function goModule(name: string, ...buildFlags: string[]) {
   const go = (...args: string[]) =>
     output(['go', '-C', join(import.meta.dir, name), ...args], { env: { CGO_ENABLED: '0' }, timeoutMs: buildMs })
   return {
@@ -17,7 +17,7 @@ function goModule(name: string) {
       const folder = cacheDirectory('operators')
       mkdirSync(folder, { recursive: true })
       const program = join(folder, basename(path))
-      await go('build', unoptimised, '-ldflags', '-s -w', '-o', program, path)
+      await go('build', unoptimised, ...buildFlags, '-ldflags', '-s -w', '-o', program, path)
       return program
     },
 
@@ -33,3 +33,6 @@ export const { builtProgram, moduleFolder } = goModule('go')
 
 /** CloudNativePG, Flux and Velero have over 3,000 packages, so they share one module. */
 export const addOns = goModule('add-ons')
+
+/** Thanos replaces some of its dependencies, so it has its own module. Without its makers' build tag, it crashes. */
+export const thanosModule = goModule('thanos', '-tags=slicelabels')

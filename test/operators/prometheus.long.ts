@@ -7,10 +7,11 @@ import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { untilEqual } from '../lab/until.ts'
 import { writeProgramImage } from './images.ts'
-import { builtProgram, moduleFolder } from './programs.ts'
+import { builtProgram, moduleFolder, thanosModule } from './programs.ts'
 
 const operator = 'github.com/prometheus-operator/prometheus-operator'
 const registry = 'quay.io/prometheus-operator'
+const thanos = { image: 'skein.local/thanos:1', version: 'v0.42.4' }
 
 let lab: Lab
 let server: Server
@@ -33,6 +34,7 @@ beforeAll(async () => {
       program: debianProgram({ name: 'prometheus', suite: 'trixie' }, 'usr/bin/prometheus'),
       hasLibc: true,
     },
+    { name: thanos.image, program: await thanosModule.builtProgram('github.com/thanos-io/thanos/cmd/thanos') },
   ]
   for (const image of programs) writeProgramImage(join(server.dataDirectory, 'images'), image)
   await server.up()
@@ -44,8 +46,8 @@ const apply = (...objects: object[]) => server.kubectl(['apply', '-f', '-'], { s
 const apiVersion = 'monitoring.coreos.com/v1'
 
 /** What a query of the running Prometheus gives: by job, its value. */
-async function ask(query: string): Promise<Record<string, string>> {
-  const service = '/api/v1/namespaces/default/services/prometheus-operated:9090/proxy'
+async function ask(query: string, target = 'prometheus-operated:9090'): Promise<Record<string, string>> {
+  const service = `/api/v1/namespaces/default/services/${target}/proxy`
   const text = await kubectl('get', '--raw', `${service}/api/v1/query?query=${query}`).catch(() => undefined)
   if (text === undefined) return {}
   const { data } = JSON.parse(text) as { data: { result: { metric: { job: string }; value: [number, string] }[] } }
@@ -67,6 +69,20 @@ async function watchTheCluster(): Promise<void> {
   await untilEqual('it has our rules', () => ask('skein:disk_used:ratio*0'), { apiserver: '0' }, 300_000)
 }
 
+/** Thanos' querier finds the sidecars of both replicas by their SRV records, and merges their series. */
+async function queryThroughThanos(): Promise<void> {
+  const endpoint = '--endpoint=dnssrv+_grpc._tcp.prometheus-operated.default.svc.cluster.local'
+  const command = ['/bin/thanos', 'query', endpoint, '--query.replica-label=prometheus_replica']
+  await kubectl('create', 'deployment', 'querier', `--image=${thanos.image}`, '--', ...command)
+  await kubectl('expose', 'deployment', 'querier', '--port=10902')
+  const count = (isMerged: boolean) => () =>
+    ask(`${encodeURIComponent('count by (job) (up{job="apiserver"} == 1)')}&dedup=${isMerged}`, 'querier:10902')
+  await untilEqual('the querier reads both replicas', count(false), { apiserver: '2' }, 300_000)
+  expect(await count(true)()).toEqual({ apiserver: '1' })
+  await kubectl('patch', 'prometheus', 'main', '--type=merge', '--patch={"spec":{"replicas":1}}')
+  await untilEqual('the querier reads the remaining replica', count(false), { apiserver: '1' }, 300_000)
+}
+
 test('the Prometheus operator makes a Prometheus that finds what it is told to watch, and keeps it as wanted', async () => {
   // As its documentation begins.
   const bundle = join(source, 'bundle.yaml')
@@ -85,6 +101,7 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
       replicas,
       image: 'skein.local/prometheus:1',
       version: 'v2.53.3',
+      thanos,
       serviceAccountName: 'prometheus',
       serviceMonitorSelector: { matchLabels: labels },
       ruleSelector: { matchLabels: labels },
@@ -130,6 +147,7 @@ test('the Prometheus operator makes a Prometheus that finds what it is told to w
   await kubectl('rollout', 'status', 'statefulset/prometheus-main', '--timeout=300s')
   const replicas = () => kubectl('get', 'prometheus', 'main', '-o', 'jsonpath={.status.availableReplicas}')
   await untilEqual('its status says so', replicas, '2', 200_000)
+  await queryThroughThanos()
 
   await kubectl('delete', 'prometheus', 'main')
   await kubectl('wait', '--for=delete', 'statefulset/prometheus-main', '--timeout=100s')

@@ -97,6 +97,7 @@ export const budgets: Record<string, number | Budget[]> = {
   // Whichever runs first builds Kubernetes' programs.
   'test/stock/joined': 20,
   'test/stock/stock': 20,
+  'test/storage/ceph/ceph': 15,
   'test/storage/copied': 45,
   'test/storage/external': 45,
   'test/storage/kubernetes': 45,
