@@ -1,4 +1,5 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import { persistentvolumeclaims } from '../../../../api/schema/generated/resources.ts'
 import type { SiteHints } from '../../../../api/server/request/server-context.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
@@ -67,8 +68,11 @@ export async function start(node: Needs): Promise<Started> {
     admin: historyAdmin({ store, decrypt, registry, findEvidence, node: own }),
     warnings: () => earlierDataWarnings(sources),
     async risks() {
+      const view = registry.view()
+      const { risks } = pruningRisks(view)
+      if (view.list(persistentvolumeclaims).length === 0) return { risks }
       const { emptyStartRisks } = await import('./recreated/empty-start.ts')
-      return { risks: [...pruningRisks(registry.view()).risks, ...(await emptyStartRisks(sources))] }
+      return { risks: [...risks, ...(await emptyStartRisks(sources))] }
     },
     status: async () => ({ history: await kept() }),
   }
