@@ -1,11 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
-import type { Client } from '../../../../api/client/client.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import { configmaps, secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Replica } from '../../../../api/remote/replica.ts'
+import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
-import type { CacheSource } from '../../../framework/lifecycle/first-object.ts'
 import { createInformerOnUse, type InformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import {
@@ -26,14 +25,12 @@ interface Needs extends ComponentSources {
 /** A node whose store cannot be read must still pull images. */
 const syncTimeoutMs = 10_000
 
-const user = 'system:skein:registries'
-
 type Gives = Required<Pick<WorkerOptions, 'preparePull'>>
 
 export async function start(node: Needs & { localApi: LocalApi }): Promise<Started<Gives>> {
   const selection = { namespace: settingsNamespace, name: registriesSecret, log: node.log }
   const { registry } = node.localApi
-  const informer = createInformerOnUse(registry, node.localApi.client(user), secrets, selection)
+  const informer = createInformerOnUse(registry, node.localApi.client('system:skein:registries'), secrets, selection)
   return open(node, informer, {
     secret: () => informer.list().find(({ type }) => type === 'Opaque'),
     hasSafeguards: () => hasSafeguards(registry.view()),
@@ -41,17 +38,18 @@ export async function start(node: Needs & { localApi: LocalApi }): Promise<Start
 }
 
 /** An edge node may not read the cluster's Secret, so it has only its own file. */
-export async function startOnEdge(
-  node: Needs & { siteClient(user: string): Client; apiReplica: CacheSource },
-): Promise<Started<Gives>> {
-  const selection = { namespace: settingsNamespace, name: safeguardsConfigMap, log: node.log }
-  const informer = createInformerOnUse(node.apiReplica, node.siteClient(user), configmaps, selection)
-  return open(node, informer, { secret: () => undefined, hasSafeguards: () => enablesSafeguards(informer.list()[0]) })
+export async function startOnEdge(node: Needs & { apiReplica: Replica }): Promise<Started<Gives>> {
+  const { apiReplica } = node
+  const source = { synced: () => apiReplica.loaded, stop() {} }
+  return open(node, source, {
+    secret: () => undefined,
+    hasSafeguards: () => enablesSafeguards(apiReplica.get('configmaps', settingsNamespace, safeguardsConfigMap)),
+  })
 }
 
 function open(
   { options, directory }: Needs,
-  informer: Pick<InformerOnUse<never>, 'synced' | 'stop'>,
+  source: Pick<InformerOnUse<never>, 'synced' | 'stop'>,
   stored: Pick<NodeRegistriesOptions, 'secret' | 'hasSafeguards'>,
 ): Started<Gives> {
   const registries = new NodeRegistries({ ...localOptions(options, directory), ...stored })
@@ -59,7 +57,7 @@ function open(
   return {
     gives: {
       async preparePull(image, directories) {
-        synced ??= Promise.race([informer.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
+        synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
         await synced
         return registries.prepare(image, directories)
       },
@@ -74,7 +72,7 @@ function open(
     warnings: () => registries.warnings(),
     risks: () => ({ risks: registries.risks() }),
     stop() {
-      informer.stop()
+      source.stop()
       return registries.stop()
     },
   }
