@@ -1,6 +1,7 @@
 /** Finds the data that a new PVC would hide, from the history of its name. */
 
 import type { ApiObject } from '../../../../../api/object/object.ts'
+import { parseMessage } from '../../../../../api/object/trailers.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -46,7 +47,9 @@ export async function findFormerData(
   // A PVC that was itself still waiting passes on what it waited for.
   const awaited = awaitedUndo(deletion.object)
   if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
-  const revision = await indirectDeletion(past, deletion, request)
+  const hasChart = reconciled.some((one) => chartsOf(request, one).length > 0)
+  const revision =
+    (await indirectDeletion(past, deletion, request)) ?? (hasChart ? await manualUninstall(past, deletion) : undefined)
   if (revision === undefined) {
     const isWanted = await isRetainedSince(sources, past, deletion, volume)
     const exists = isWanted && (await mayStillExist(sources, deletion.object, volume))
@@ -109,6 +112,13 @@ export async function indirectDeletion(
   // An operator may copy its owner's labels, and replaces a PVC on purpose.
   const isDeclared = isReconciled(object) && !object!.metadata.ownerReferences?.length
   return isDeclared && (await past.read(place))?.author.user === context.user.name ? place.revision : undefined
+}
+
+/** The revision at which a person's `helm uninstall` or rollback deleted the PVC, without naming it. */
+async function manualUninstall(past: TransactionHistory, { place }: Deletion): Promise<Revision | undefined> {
+  const operation = await past.read(place)
+  if (!operation || operation.author.user.startsWith('system:serviceaccount:')) return undefined
+  return parseMessage(operation.message).tool?.toLowerCase() === 'helm' ? place.revision : undefined
 }
 
 /** Whether somebody has regretted the deletion: an undo of a Terminating PVC can only give its volume the policy Retain. */

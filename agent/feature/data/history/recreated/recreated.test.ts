@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { NodeGraph } from '../../../../../api/auth/node/node-graph.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { trailersText } from '../../../../../api/object/trailers.ts'
 import {
   persistentvolumeclaims as claims,
   configmaps,
@@ -183,6 +184,38 @@ test("an operator that copies its owner's labels can replace a PVC", async () =>
   expect(await phase('a')).toBe('Bound')
 })
 
+async function createChart() {
+  const { group, resource, kind } = helmCharts
+  const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }]
+  await t.create(customresourcedefinitions, {
+    metadata: { name: `${resource}.${group}` },
+    spec: { group, scope: 'Namespaced', names: { plural: resource, kind }, versions },
+  })
+  const charts = t.cluster.client.resource(helmCharts, 'kube-system')
+  const chart = { apiVersion: `${group}/v1`, kind, metadata: { name: 'db' }, spec: { targetNamespace: namespace } }
+  await charts.create(chart as never)
+  return { charts, chart }
+}
+
+test.each([
+  ['Helm', 'Pending'],
+  ['kubectl', 'Bound'],
+])("if a person deletes a HelmChart's PVC with %s, the chart's next PVC is %s", async (tool, expected) => {
+  await createChart()
+  const pvc = claim('a', undefined, {
+    annotations: { 'meta.helm.sh/release-name': 'db', 'volume.kubernetes.io/selected-node': 'node-0' },
+  })
+  await apply(claims, pvc)
+  const [volume, revision] = [await t.volumeOf('a'), await t.delete(claims, 'a')]
+  t.past.operations.find((one) => one.revision === revision)!.message += trailersText({ tool })
+  await apply(claims, pvc)
+  expect(await phase('a')).toBe(expected)
+  if (expected === 'Bound') return
+  await t.reverse({ revision })
+  expect([await phase('a'), t.data()]).toEqual(['Bound', [volume]])
+})
+
 test.each([
   ['stays', 'Pending'],
   ['returns by an undo', 'Pending'],
@@ -210,16 +243,7 @@ test.each([
   ['is applied again', 'Bound'],
   ['is deleted, and a script runs Helm', 'Bound'],
 ])('if the HelmChart of a deleted namespace %s, its PVC is %s', async (what, expected) => {
-  const { group, resource, kind } = helmCharts
-  const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
-  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }]
-  await t.create(customresourcedefinitions, {
-    metadata: { name: `${resource}.${group}` },
-    spec: { group, scope: 'Namespaced', names: { plural: resource, kind }, versions },
-  })
-  const charts = t.cluster.client.resource(helmCharts, 'kube-system')
-  const chart = { apiVersion: `${group}/v1`, kind, metadata: { name: 'db' }, spec: { targetNamespace: namespace } }
-  await charts.create(chart as never)
+  const { charts, chart } = await createChart()
   await apply(statefulsets, statefulSet({ replicas: 1 }))
   const [volume, revision] = [await t.volumeOf(name), await t.delete(namespaces, namespace)]
   if (what !== 'stays') await charts.delete('db')
