@@ -54,9 +54,18 @@ function judgeService(key: string, facts: BackendFacts): Verdict {
   return found ? { state: 'idle', reason: 'scaled-to-zero' } : { state: 'unknown', reason: 'no-ready-pod' }
 }
 
+const pathsOf = (spec: Ingress['spec'], host: string | undefined) =>
+  (spec?.rules ?? []).flatMap((rule) => ((rule.host || undefined) === host && rule.http?.paths) || [])
+
+/** The keys of the Services that the Ingress names for the host, whether or not they get its requests. */
+export const namedServices = ({ metadata, spec }: Ingress, host: string | undefined): string[] =>
+  pathsOf(spec, host).flatMap(({ backend }) =>
+    backend.service ? `${metadata!.namespace}/${backend.service.name}` : [],
+  )
+
 /** Whether every path of the host names a port that its Service lacks. A missing Service may have been deleted on purpose. */
 export function lacksPorts({ metadata, spec }: Ingress, host: string | undefined, facts: BackendFacts): boolean {
-  const paths = (spec?.rules ?? []).flatMap((rule) => ((rule.host || undefined) === host && rule.http?.paths) || [])
+  const paths = pathsOf(spec, host)
   const lacksPort = ({ name, port = {} }: IngressServiceBackend): boolean => {
     const { type, ports } = facts.service(`${metadata!.namespace}/${name}`)?.spec ?? {}
     const isNamed = (one: ServicePort) => (port.name ? one.name === port.name : one.port === port.number)

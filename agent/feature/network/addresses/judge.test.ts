@@ -120,6 +120,25 @@ test.each<[string, Scene, string]>([
   expect(states).toEqual([expected])
 })
 
+test.each([
+  ['is stopped', [], ['idle scaled-to-zero', 'down host-taken']],
+  ['serves', [pod('b')], ['serving', 'idle scaled-to-zero']],
+])('an Ingress whose host belongs to an application that %s', (_, ownersPods, expected) => {
+  const scene = toPort(80)
+  const owner = {
+    ...route,
+    object: { kind: 'Ingress', metadata: { namespace: 'old', name: 'web' } },
+    backends: ['old/web'],
+  }
+  const facts = factsOf({
+    ...scene,
+    publications: { announcements: [], routes: [owner, ...scene.publications!.routes] },
+    slices: (key) => [{ addressType: 'IPv4', endpoints: key === 'old/web' ? ownersPods : [pod('b')] }],
+    workloadsOf: () => [],
+  })
+  expect(judgeAddresses(facts).map(({ state, reason = '' }) => `${state} ${reason}`.trim())).toEqual(expected)
+})
+
 function play(...scenes: [afterMs: number, Scene][]): AddressState {
   const timeline = new Timeline()
   for (const [afterMs, scene] of scenes) timeline.update(judgeAddresses(factsOf(scene)), createdMs + afterMs)

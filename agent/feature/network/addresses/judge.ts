@@ -12,8 +12,8 @@ import { reportOf } from '../../../network/ownership/node-report.ts'
 import type { Announcement, Publications } from '../../../network/ownership/publications.ts'
 import { serviceSiteOf } from '../../../network/ownership/service-site.ts'
 import { isServedByNodes } from '../../../network/services/service-frontends.ts'
-import { type BackendFacts, backendJudge, lacksPorts, type Verdict } from './backends.ts'
-import type { AddressState } from './shared/address-state.ts'
+import { type BackendFacts, backendJudge, lacksPorts, namedServices, type Verdict } from './backends.ts'
+import type { AddressReason, AddressState } from './shared/address-state.ts'
 
 export interface AddressFacts
   extends BackendFacts,
@@ -67,10 +67,17 @@ export function judgeAddresses(facts: AddressFacts): Judged[] {
     const own = fronts.get(key) ?? atNode(statusAddresses(service).find((address) => ownAddresses.includes(address)))
     return own.flatMap((front) => judge('Service', service, front, judgeBackends([key])))
   })
+  const whyUnrouted = (ingress: Ingress, host: string | undefined): AddressReason | undefined => {
+    if (lacksPorts(ingress, host, facts)) return 'no-port'
+    if (!host || judgeBackends(namedServices(ingress, host)).state !== 'serving') return undefined
+    // While the host's owner serves, its clients notice nothing.
+    const routed = publications.routes.flatMap((one) => (one.host === host ? one.backends : []))
+    return routed.length > 0 && judgeBackends(routed).state === 'idle' ? 'host-taken' : undefined
+  }
   const ofRoutes = publications.routes.flatMap(({ object, host, port, poolService, backends }) => {
     const own = poolService ? (fronts.get(poolService) ?? []) : atNode(runsProxy(node) ? ownAddresses[0] : undefined)
-    const isMisrouted = object.kind === 'Ingress' && backends.length === 0 && lacksPorts(object as Ingress, host, facts)
-    const ofBackends: Verdict = isMisrouted ? { state: 'down', reason: 'no-port' } : judgeBackends(backends)
+    const reason = object.kind === 'Ingress' && backends.length === 0 && whyUnrouted(object as Ingress, host)
+    const ofBackends: Verdict = reason ? { state: 'down', reason } : judgeBackends(backends)
     const verdict =
       (ofBackends.state === 'serving' && poolService && closedAtPool(poolService, port, facts)) || ofBackends
     return own.flatMap((front) => judge(object.kind!, object, { ...front, proxyPort: port }, verdict, host))

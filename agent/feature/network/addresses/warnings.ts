@@ -8,6 +8,7 @@ const remedyOf = ({ kind, namespace, name, reason, nodes: [node] = [] }: Address
     return kind === 'API'
       ? "set --api-address to a free address of the servers' network"
       : "give the pool addresses of the servers' network, or restore their former network; see skein pool list"
+  if (reason === 'host-taken') return 'delete the older route, or start its workload; see skein ingress list'
   if (node && (reason === 'unannounced' || reason === 'no-proxy')) return `see skein status --node ${node}`
   if (kind === 'API') return 'see skein node list'
   return `see skein why ${kind.toLowerCase()}/${name} -n ${namespace}`

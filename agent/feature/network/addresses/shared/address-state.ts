@@ -40,6 +40,7 @@ export const addressReasons = {
   unannounced: 'no server announces it',
   'no-proxy': 'no ingress proxy answers for it',
   'no-port': 'its Service does not have the port that it names',
+  'host-taken': 'its host name belongs to an older route that has no pods',
   'no-ready-pod': 'it has no ready pod',
   'pods-unreachable': 'the servers of its pods do not respond',
   'outdated-rules': "the server's forwarding rules are out of date",

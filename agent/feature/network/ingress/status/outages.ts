@@ -1,10 +1,12 @@
 import { type AddressState, addressReasons, placeText } from '../../addresses/index.ts'
 import type { Overview } from '../shared/overview.ts'
 
-/** Adds the hosts that are observed to be down. The overview already names each Service that lacks a ready endpoint or a port. */
+/** Adds the hosts that are observed to be down. The overview already names each Service that lacks a ready endpoint or a port, and each host conflict. */
 export function withOutages(routes: readonly Overview[], states: readonly AddressState[]): Overview[] {
   const outages = Map.groupBy(
-    states.filter(({ state, reason }) => state === 'down' && reason !== 'no-ready-pod' && reason !== 'no-port'),
+    states.filter(
+      ({ state, reason }) => state === 'down' && !['no-ready-pod', 'no-port', 'host-taken'].includes(reason!),
+    ),
     ({ kind, namespace, name }) => `${kind} ${namespace}/${name}`,
   )
   return routes.map((route) => {
