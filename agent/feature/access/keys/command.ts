@@ -124,7 +124,9 @@ const retire: Subcommand<RunningNodeFlags & { wait?: boolean }> = {
   examples: { 'skein keys retire': 'Finish the running rotation.' },
   declare: (command) => declareWait(command, 'the old keys are retired', 'yes'),
   async preview(flags) {
-    const { oldKeyUsers } = await askNode(flags, keyStatusCall)
+    const { oldKeyUsers, rotation } = await askNode(flags, keyStatusCall)
+    // The node refuses, and says why.
+    if (!rotation || rotation.phase === 'complete') return []
     return ['permanently retire the old keys', ...oldKeyUsers.map((user) => `lock out ${user}`)]
   },
   async run(flags, _, context) {

@@ -1,8 +1,9 @@
 import { expect, test } from 'bun:test'
+import { createKeyring } from '../../../../mesh/identity/keyring.ts'
 import { nodeDataCall, removeNodeCall } from '../../../cluster/rpc.ts'
 import { AdminRegistry, handle } from '../../../framework/admin-rpc.ts'
 import type { Needs } from './needs.ts'
-import { rotate } from './requests.ts'
+import { retire, rotate } from './requests.ts'
 
 const request = { stolen: ['b'], isExposed: false, sinceMs: 0 }
 
@@ -51,4 +52,11 @@ test('a failure after the removal reports its warnings, and a command that is as
 
 test("a lockout does not keep somebody else's certificate", async () => {
   await expect(rotate(clusterWith('closed').node, { ...request, keptCertificate: 'a' })).rejects.toThrow('keep only')
+})
+
+test('retire says what to do after a restore has interrupted a rotation', async () => {
+  const keyring = await createKeyring('test', 0)
+  const current = { ...keyring, rotation: { sets: [{ number: 1 }, { number: 2 }], acceptedFrom: 1 } }
+  const node = { ...clusterWith('closed').node, liveKeyring: { current } } as unknown as Needs
+  await expect(retire(node)).rejects.toThrow('interrupted the key rotation: run skein keys rotate again')
 })

@@ -118,6 +118,8 @@ export async function retire(node: Needs): Promise<void> {
   await assertWritable(node)
   const { membership } = node.cluster
   const rotation = rotationOf(membership)
+  if (rotation === undefined && acceptedKeySets(node.liveKeyring.current).length > 1)
+    throw new AdminRefusal('a restore or recovery interrupted the key rotation: run skein keys rotate again')
   if (rotation === undefined || rotation.phase === 'complete')
     throw new AdminRefusal('no key rotation is running: start one with skein keys rotate')
   if (!(await writeRotation(membership, rotation, { ...rotation, retireAfterMs: 0, isForced: true })))

@@ -34,7 +34,11 @@ import type { SourceContext } from './context.ts'
 
 export async function replicatedClass({ client }: SourceContext, name = ''): Promise<StorageClass> {
   const storageClass = await client.resource(storageclasses).get(name).catch(ignoreNotFound)
-  if (!storageClass || !modeOfClass(storageClass))
+  if (!storageClass)
+    throw new Error(
+      `there is no StorageClass ${name}: see kubectl get storageclasses, or undo its deletion with skein undo`,
+    )
+  if (!modeOfClass(storageClass))
     throw new Error(`--class ${name}: expected copied, mirrored, or another StorageClass of their provisioner`)
   const [problem] = readClass(storageClass).problems
   if (problem) throw new Error(`the StorageClass ${name} is invalid: ${problem.field}: ${problem.message}`)

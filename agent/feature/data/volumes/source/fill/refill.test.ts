@@ -1,6 +1,8 @@
 import { expect, test } from 'bun:test'
+import { ApiError } from '../../../../../../api/object/api-error.ts'
 import { volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { checkRestore } from './inventory.ts'
+import { replicatedClass } from './new-volume.ts'
 import { refill } from './refill.ts'
 
 const source = { kind: 'backup', volume: 'shop/data/pv', backup: 'abc' } as const
@@ -118,4 +120,9 @@ test('a lost volume begins again above every known epoch, with the size of its b
   await refill(context as never, 'pv', source, '2Ki')
   expect(context.stored.volume.spec).toMatchObject({ source, sizeBytes: 2048 })
   expect(context.stored.volume.status as object).toEqual({ epoch: 1004, primary: 's3', copies: [] })
+})
+
+test('a restore names a deleted StorageClass, and not a flag that nobody gave', async () => {
+  const client = { resource: () => ({ get: () => Promise.reject(new ApiError(404, 'NotFound', 'not found')) }) }
+  await expect(replicatedClass({ client } as never, 'copied')).rejects.toThrow('there is no StorageClass copied')
 })
