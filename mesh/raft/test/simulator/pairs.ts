@@ -1,5 +1,5 @@
 import { type Grant, grantAfter } from '../../../pair/arbiter.ts'
-import { claimablePairing, votersOf } from '../../configuration.ts'
+import { claimablePairing } from '../../configuration.ts'
 import type { Cluster } from './cluster.ts'
 import type { SimulatedNode } from './node.ts'
 
@@ -10,7 +10,7 @@ export const firstPairSeed = 1_000_000
 export class Pairs {
   isQuiet = false
   readonly #cluster: Cluster
-  /** One register for each two nodes. */
+  /** One register for each two nodes. The arbiter's name says which, as in `mesh/pair/witnesses.ts`. */
   readonly #grants = new Map<string, Grant>()
 
   constructor(cluster: Cluster) {
@@ -35,7 +35,7 @@ export class Pairs {
     if (leader === undefined || nodes.some(({ hasLostLog }) => hasLostLog)) return
     const learners = random.sample(nodes, 4).map(({ id }) => id)
     const voters = learners.splice(0, random.pick([1, 2, 2, 2, 2, 3]))
-    leader.raft!.proposeConfiguration({ voters, learners, arbiter: 'witness' })
+    leader.raft!.proposeConfiguration({ voters, learners, arbiter: `witness/${voters.toSorted()}` })
     leader.pump()
   }
 
@@ -46,7 +46,7 @@ export class Pairs {
     const pairing = (mutation?.claimable ?? claimablePairing)(configuration, node.id)
     if (pairing === undefined) return
     network.carry(node.id, 'witness', () => {
-      const register = votersOf(configuration).join()
+      const register = pairing.arbiter
       const grant = (mutation?.grantAfter ?? grantAfter)(this.#grants.get(register), {
         pairing: pairing.id,
         to: node.id,
