@@ -44,7 +44,7 @@ async function mountShare(
       if (!/not supported/i.test(reason)) break
     }
   }
-  throw new Error(
-    `${share} is not mounted (for NFS 3 or Kerberos, install nfs-common or nfs-utils on this node): ${reason}`,
-  )
+  const needsHelper = !/vers=4/.test(options.join()) || /sec=krb5/.test(options.join())
+  const advice = needsHelper ? ' (for NFS 3 or Kerberos, install nfs-common or nfs-utils on this node)' : ''
+  throw new Error(`${share} is not mounted${advice}: ${reason}`)
 }

@@ -51,6 +51,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/cluster/extreme-objects/extreme-objects': 15,
   'test/cluster/small-board': scaled(20, { MINUTES: '15' }),
   'test/cluster/storage-format': 40,
+  'test/storage/sharing/sharing': 35,
   'test/cluster/ten-servers': scaled(25, { MINUTES: '15' }),
   'test/cluster/upgrade-alerts': 20,
   'test/cluster/upgrade-custom': 20,
