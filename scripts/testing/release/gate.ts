@@ -76,7 +76,7 @@ export const longGate: readonly GatePart[] = [
         variant: 'debian-kernel',
         environment: { SKEIN_GROUP: 'debian-kernel' },
       }),
-      { ...drill(['100057', [1, 72, 42]]), minutes: 10 },
+      { ...drill(['100057', [1, 27, 63, 66]]), minutes: 10 },
     ],
   },
   {
