@@ -86,3 +86,13 @@ test('a volume that declines is shared on request', async () => {
   await restartAfter(10)
   expect(await hosts()).toEqual(['node-0', 'node-1'])
 })
+
+test('a pod that names its node does not keep a new PVC from being bound', async () => {
+  await start()
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  const spec = { nodeName: 'node-1', containers: [{ name: 'tool', image: 'tool' }], volumes }
+  await scene.of(pods).create({ metadata: { name: 'tool' }, spec })
+  await deploy()
+  expect((await scene.of(persistentvolumeclaims).get('data')).status?.phase).toBe('Bound')
+  expect((await scene.volume()).spec.share).toEqual({ slot: 0 })
+})

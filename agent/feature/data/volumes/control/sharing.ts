@@ -42,7 +42,9 @@ export async function shareVolume(
   }
   // A folder that is being converted is still in use.
   if (!wantsShare(volume, claim) || !(status.provisioning || view.persistentVolumeOf(volume))) return undefined
-  if (view.podsOf(volume).some((pod) => pod.spec?.nodeName) || !isSupported(view, volume)) return undefined
+  // A pod that names its node has it before the PVC is bound, and can mount nothing until then.
+  const mayBeMounted = claim.spec?.volumeName && view.podsOf(volume).some((pod) => pod.spec?.nodeName)
+  if (mayBeMounted || !isSupported(view, volume)) return undefined
   if (await sharingObstacle(view, volume, services)) return retryMs
   const slot = freeShareSlot(view.volumes.list())!
   await writer.update(replicatedVolumes, { ...volume, spec: { ...spec, share: { slot } } })
