@@ -93,6 +93,13 @@ test('recent trash stays if it cannot end the shortage, until eviction is near',
   expect(removed).toEqual(['old', 'minutes'])
 })
 
+test.each([99, 55, 0])('recent trash that is too small to help stays with %d bytes free', async (bytes) => {
+  store(trash('minutes', 0))
+  stock[0]!.sizeBytes = () => 9
+  freeBytes = bytes
+  expect([await owner.maintain(), removed]).toEqual([false, []])
+})
+
 test('a shortage passes over a volume that cannot be purged, but a new volume waits for it', async () => {
   store(trash('stuck', 3), trash('next', 0))
   freeBytes = 100

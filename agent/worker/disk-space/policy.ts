@@ -103,7 +103,13 @@ export function sparingOrder<One extends Candidate>(
 
 export const isRecent = (candidate: Candidate): boolean => candidate.kind === 'trash' && candidate.ageMs < recentMs
 
-/** What leaves a disk that is nearly full. A recent deletion is not made permanent in vain: only if that ends the shortage, or pods would be evicted. */
+/** Recent deletions that together take a smaller share of the disk would hardly delay an eviction. */
+const leastReliefShare = 0.01
+
+/**
+ * What leaves a disk that is nearly full. Recent deletions become permanent only if they free a useful amount, and that
+ * ends the shortage or pods would be evicted.
+ */
 export function reliefOrder<One extends Candidate>(
   order: readonly One[],
   sizes: readonly number[],
@@ -115,7 +121,9 @@ export function reliefOrder<One extends Candidate>(
   const isEnough = sizes.reduce((sum, size) => sum + size, 0) >= missing.bytes
   // Just ahead of the eviction threshold, or of a full disk if there is none.
   const isUrgent = shortage(disk, thresholds, 0.01).bytes > 0
-  return isEnough || isUrgent ? sparingOrder(order, sizes, missing.bytes) : order.filter((one) => !isRecent(one))
+  const recentBytes = order.reduce((sum, one, index) => sum + (isRecent(one) ? sizes[index]! : 0), 0)
+  const purgesRecent = recentBytes >= disk.blocks * disk.bsize * leastReliefShare && (isEnough || isUrgent)
+  return purgesRecent ? sparingOrder(order, sizes, missing.bytes) : order.filter((one) => !isRecent(one))
 }
 
 export interface Room {
