@@ -61,9 +61,8 @@ test('a person who tears down and applies again is not blocked, but kubectl and 
   await t.delete(claims, 'a')
   await t.undelete({ id: volumes[1]!, pvc: 'shop/a' })
   await t.settle()
-  // The empty volume of the second PVC is in the trash now.
-  await t.trash.purge(t.trash.list()[0]!.id)
-  expect(await t.health()).toEqual([])
+  // The interim volume of the second PVC is in the trash now, and health does not advise another swap.
+  expect([t.trash.list().length, await t.health()]).toEqual([1, []])
 })
 
 function forgetFolder(): Parameters<typeof manifestFor> {

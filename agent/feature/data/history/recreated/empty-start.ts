@@ -5,7 +5,7 @@ import { classChosenAnnotation } from '../../../../../api/object/site.ts'
 import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import { persistentvolumeclaims } from '../../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
-import { bindCompletedAnnotation } from '../../../../control/object/volume-match.ts'
+import { bindCompletedAnnotation, boundByControllerAnnotation } from '../../../../control/object/volume-match.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { retentionMs } from '../../../../worker/volume/local-path/trash-policy.ts'
 import type { HistorySources } from '../model/query-context.ts'
@@ -65,8 +65,11 @@ export async function emptyStartRisks(sources: HistorySources): Promise<Warning[
     const advice = former?.spec?.volumeName !== spec?.volumeName && (await inTime(adviceFor(sources, former)))
     return advice ? [earlierDataKept(namespace, name, advice)] : []
   }
+  // A PVC that named its volume did not start empty. After an undelete, the advice would swap the returned data out again.
   const isRecent = ({ metadata, status }: ApiObject): boolean =>
-    status?.phase === 'Bound' && registry.clock.nowMs() - Date.parse(metadata.creationTimestamp!) < retentionMs
+    status?.phase === 'Bound' &&
+    metadata.annotations?.[boundByControllerAnnotation] !== undefined &&
+    registry.clock.nowMs() - Date.parse(metadata.creationTimestamp!) < retentionMs
   return (await Promise.all(registry.view().list(persistentvolumeclaims).filter(isRecent).map(riskOf))).flat()
 }
 
