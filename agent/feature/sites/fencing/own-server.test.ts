@@ -80,6 +80,10 @@ test.each<[string, (host: Awaited<ReturnType<typeof scene>>) => unknown]>([
   ['has not taken it over', ({ report }) => report({ guarded: [] })],
   ['has frozen it', ({ report, pod }) => report({ frozen: [pod.freezer] })],
   ['is about to drop it', ({ instruct, unstarted }) => instruct(unstarted)],
+  [
+    'does not know of its CSI volume',
+    (host) => Object.assign(host, { pod: { ...host.pod, hasExternalVolumes: true } }),
+  ],
 ])('a pod may not start if its guard %s', async (_, fault) => {
   const host = await scene()
   expect(host.server.isRunnable(host.pod)).toBe(false)

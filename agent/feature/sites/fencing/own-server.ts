@@ -64,7 +64,9 @@ export class OwnServer implements GuardedServer {
   }
 
   /** Whether a working guard has taken the pod over, and lets it run. */
-  isRunnable({ freezer }: GuardedPod): boolean {
+  isRunnable({ freezer, hasExternalVolumes }: GuardedPod): boolean {
+    // The order may be from a time without the safeguards.
+    if (hasExternalVolumes && !this.guarded.some(isExternal)) return false
     const { report } = this.#options.files
     const isGuarded = this.guarded.some((pod) => pod.freezer === freezer) && report?.guarded.includes(freezer) === true
     return isGuarded && !report.frozen.includes(freezer) && this.launcher.isWorking

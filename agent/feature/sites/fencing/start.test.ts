@@ -2,6 +2,7 @@ import { expect, mock, spyOn, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { bindingLabels } from '../../../../api/object/site.ts'
 import { inFakeTime } from '../../../../mesh/branch/test/fake-time.ts'
 import { sleep } from '../../../../mesh/branch/test/sleep.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
@@ -190,3 +191,28 @@ test.each([0, 300, 700, 1400])('a guard that hangs after %d ms is replaced as so
     expect(replacedMs - hangMs).toBeLessThanOrEqual(guardHangsAfterMs + challengeEveryMs)
   }),
 )
+
+test('without the safeguards, a pod with a CSI volume waits only until its server has withdrawn the promise of a reset', () =>
+  inFakeTime(1, async () => {
+    await using node = await startOn({
+      'guards/a': { hosts: {}, waitMs: 25_001, resetsHost: true },
+      'fences/a': { isComplete: true },
+    })
+    const { siteLogs, podGates, objects } = node
+    siteLogs.hasQuorum = false
+    objects.set('namespaces/retail', { metadata: { labels: bindingLabels('shop') } })
+    objects.set('persistentvolumeclaims/data', { spec: { volumeName: 'lun' } })
+    objects.set('persistentvolumes/lun', { spec: { csi: { driver: 'san', volumeHandle: 'lun' } } })
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'db', uid: 'owner', controller: true }]
+    const pod = {
+      metadata: { namespace: 'retail', name: 'db', uid: 'first', ownerReferences },
+      spec: { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+    }
+    const local = { ...pod.metadata, pod, isRunning: false }
+    podGates.worker = { localPods: () => [local], freezerOf: () => '', kill: mock(), wakeHeld: mock() }
+    await sleep(10_000)
+    expect(podGates.hold(pod, false)?.reason).toBe('WaitingForSite')
+    siteLogs.hasQuorum = true
+    await sleep(10_000)
+    expect([podGates.hold(pod, false), siteLogs.records.get('guards/a')?.value]).toEqual([undefined, { hosts: {} }])
+  }))

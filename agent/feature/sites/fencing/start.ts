@@ -9,6 +9,7 @@ import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
+import { hasSafeguards } from '../../../framework/settings.ts'
 import { StoreError } from '../../../framework/state/site-logs.ts'
 import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
@@ -22,7 +23,15 @@ import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
-import { type FencingLog, fenceWaitsOf, type GuardedPod, hasOpenFence, isReplaced } from './protocol/records.ts'
+import {
+  type FencingLog,
+  fenceWaitsOf,
+  type GuardedPod,
+  hasOpenFence,
+  isReplaced,
+  promisesReset,
+  recordKeysOf,
+} from './protocol/records.ts'
 import { isBound } from './protocol/view.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
@@ -59,10 +68,10 @@ export async function start(
     const other = view.get(nodes, '', name)?.object
     return other !== undefined && siteOf(other) === site() && !isEdgeNode(other)
   }
-  const asGuarded = (pod: Pod | undefined): GuardedPod | undefined => {
+  const asGuarded = (pod: Pod | undefined, guardsExternal?: true): GuardedPod | undefined => {
     const isLive = pod !== undefined && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
     return isLive && podGates.worker
-      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
+      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records, guardsExternal)
       : undefined
   }
   const addresses = (): Hosts =>
@@ -76,7 +85,9 @@ export async function start(
     ...machine,
     name: nodeName,
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
-    isBound: ({ name }) => isBound(view, splitKey(name).namespace, site()),
+    // A pod without records is guarded only for its external volumes.
+    isBound: (pod) =>
+      isBound(view, splitKey(pod.name).namespace, site()) && (recordKeysOf(pod).length > 0 || hasSafeguards(view)),
     ownAddresses: () => onLink.ownAddresses,
     hosts: () => onLink.of(addresses()),
     grants: paths.grants,
@@ -160,7 +171,8 @@ export async function start(
 
   const gate: FencingGate = new FencingGate(wake, (object) => {
     if (server.isBanned(uidOf(object))) return 'banned'
-    const pod = siteLogs.of(site()) && asGuarded(object)
+    // The others rely on the promise until it is withdrawn, also if the safeguards were just turned off.
+    const pod = siteLogs.of(site()) && asGuarded(object, siteLogs.own && promisesReset(nodeName, siteLogs.own.records))
     return (
       pod && {
         hasFreezer: freezer.hasFreezer(pod.freezer),

@@ -6,6 +6,7 @@ import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { fenceAnnotation, formatFenceMark } from '../../../../control/object/fencing.ts'
 import { tick } from '../guard/tick.ts'
+import { guardedPod } from '../guarded-pods.ts'
 import { confirm, type GuardedServer, needsConfirmation, type Order } from '../protocol/confirmation.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import type { GuardedPod } from '../protocol/records.ts'
@@ -24,6 +25,7 @@ const defaults = {
   site: 'shop',
   ready: 'Unknown',
   verdict: 'dead',
+  safeguards: 'true',
   createdMs: 0,
   taints: [] as object[],
   /** The spec of the pod's second PV. */
@@ -32,7 +34,10 @@ const defaults = {
 
 /** The pod `retail/db` on the node `a`, which was fenced at second 10. */
 function cluster(changes: Partial<typeof defaults>) {
-  const { kind, mode, attachRequired, site, ready, verdict, createdMs, taints, other } = { ...defaults, ...changes }
+  const { kind, mode, attachRequired, site, ready, verdict, safeguards, createdMs, taints, other } = {
+    ...defaults,
+    ...changes,
+  }
   const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'db', uid: 'owner', controller: true }]
   const pod: Pod = {
     metadata: {
@@ -55,6 +60,7 @@ function cluster(changes: Partial<typeof defaults>) {
   } as Node
   const objects: Record<string, Record<string, object>> = {
     nodes: { a: node },
+    configmaps: { 'skein-safeguards': { data: { enabled: safeguards } } },
     pods: { db: pod },
     namespaces: { retail: { metadata: { labels: bindingLabels(site) } } },
     csidrivers: { san: { spec: { attachRequired } } },
@@ -65,7 +71,7 @@ function cluster(changes: Partial<typeof defaults>) {
     },
   }
   const view = {
-    get: ({ resource }: { resource: string }, _: string, name: string) => ({ object: objects[resource]![name] }),
+    get: ({ resource }: { resource: string }, _: string, name: string) => ({ object: objects[resource]?.[name] }),
     list: ({ resource }: { resource: string }) => Object.values(objects[resource]!),
   } as unknown as View
   return { pod, node, view }
@@ -86,9 +92,20 @@ test.each<[Partial<typeof defaults>, number]>([
   expect(externalVolumesOf(pod, view)).toHaveLength(count)
 })
 
+test.each([
+  ['ReplicaSet', 'true', true, true],
+  ['ReplicaSet', 'false', false, undefined],
+  ['StatefulSet', 'false', true, undefined],
+])('the pod of a %s with the safeguards %s is guarded: %p, with a reset: %p', (kind, safeguards, ...expected) => {
+  const { pod, view } = cluster({ kind, safeguards })
+  const guarded = guardedPod(pod, '', 'shop', view)
+  expect<unknown>([guarded !== undefined, guarded?.hasExternalVolumes]).toEqual(expected)
+})
+
 test.each<[Partial<typeof defaults>, string[] | undefined, number]>([
   [{}, ['unknown'], 1],
   [{ site: 'other' }, undefined, 0],
+  [{ safeguards: 'false' }, undefined, 0],
   [{ ready: 'True' }, undefined, 1],
   [{ createdMs: 11_000 }, ['unknown'], 0],
   [replicated, ['unknown'], 0],
@@ -105,6 +122,7 @@ const command =
 test.each<[Partial<typeof defaults>, string[]]>([
   [{}, [`wait two minutes for the failover, or ${command}`]],
   [{ site: 'other' }, [command]],
+  [{ safeguards: 'false' }, [command]],
   [{ verdict: 'cut-off' }, []],
   [{ ready: 'True' }, []],
   [{ taints }, []],
@@ -159,12 +177,14 @@ function promising(record: object, state: Partial<GuardedServer>, records = {}) 
   }
   return { log, server, orders }
 }
+const { hasExternalVolumes: _, ...unflagged } = pod
 const [plain, promised] = [{ waitMs: 25_000 }, { waitMs: 25_001, resetsHost: true }]
 
 test.each<[string, object, Partial<GuardedServer>, object, number[]]>([
   ['the guard has taken a pod over', plain, {}, promised, [1, 1]],
   ['the guard has no watchdog', promised, { resetsHost: false }, plain, [1, 1]],
   ['the pod is frozen', promised, { grants: () => ({ isPathProven: true, waitMs: undefined }) }, promised, [1]],
+  ['the safeguards are turned off', promised, { pods: () => [unflagged] }, plain, [1, 1]],
   ['the pod has ended', promised, { pods: () => [] }, plain, [1, 0]],
   ['the pod has ended, and a promise may be under way', plain, { pods: () => [] }, plain, [1, 0]],
 ])('the promise and the number of pods in each order when %s', async (_, before, state, after, counts) => {

@@ -11,9 +11,9 @@ import { hostIsResetAfterMs } from '../../../../control/object/failover-timing.t
 import { type Fence, fenceMarkOf, fencePrefix } from '../../../../control/object/fencing.ts'
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
-import { type FencingLog, type GuardRecord, guardPrefix } from '../protocol/records.ts'
-import { isBound, type View } from '../protocol/view.ts'
-import { boundVolumesOf, externalVolumesOf } from './volumes.ts'
+import { type FencingLog, promisesReset } from '../protocol/records.ts'
+import type { View } from '../protocol/view.ts'
+import { boundVolumesOf, externalVolumesOf, releasesVolumes } from './volumes.ts'
 
 export interface Release {
   /** The Node without the released volumes in `volumesInUse`. Undefined if it lists none of them. */
@@ -26,7 +26,7 @@ export function planRelease(node: Node, site: string, view: View): Release {
   const stranded = (view.list(pods) as Pod[]).filter(
     (pod) =>
       pod.spec?.nodeName === nameOf(node) &&
-      isBound(view, namespaceOf(pod), site) &&
+      releasesVolumes(view, namespaceOf(pod), site) &&
       // A younger pod is tied to the node, and so would its replacement be.
       creationTimeMs(pod) <= (fenceMarkOf(node)?.atMs ?? 0) &&
       externalVolumesOf(pod, view).length > 0 &&
@@ -38,7 +38,7 @@ export function planRelease(node: Node, site: string, view: View): Release {
   // A worker that reports its status also reports its volumes.
   const inUse = (readiness(node) === 'Unknown' && node.status?.volumesInUse) || []
   const released = ((inUse.length > 0 ? view.list(persistentvolumes) : []) as PersistentVolume[]).flatMap(({ spec }) =>
-    spec?.csi && isBound(view, spec.claimRef?.namespace ?? '', site) ? uniqueVolumeName(spec.csi) : [],
+    spec?.csi && releasesVolumes(view, spec.claimRef?.namespace ?? '', site) ? uniqueVolumeName(spec.csi) : [],
   )
   const volumesInUse = inUse.filter((name) => !released.includes(name))
   const changed = { ...node, status: { ...node.status, volumesInUse } }
@@ -89,7 +89,7 @@ export class VolumeReleaser {
 function resettingFences({ records }: FencingLog['own']): { id: string; name: string }[] {
   return records.list<Fence>(fencePrefix).flatMap(({ key, value, version }) => {
     const name = key.slice(fencePrefix.length)
-    const resets = value.isComplete && records.get<GuardRecord>(guardPrefix + name)?.value.resetsHost
+    const resets = value.isComplete && promisesReset(name, records)
     return resets ? { id: `${name} ${value.id} ${version}`, name } : []
   })
 }

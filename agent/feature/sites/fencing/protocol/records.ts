@@ -48,6 +48,9 @@ export interface GuardedPod {
 
 export const isExternal = (pod: GuardedPod): boolean => pod.hasExternalVolumes === true
 
+export const promisesReset = (node: string, records: OwnSiteLog['records']): true | undefined =>
+  records.get<GuardRecord>(guardPrefix + node)?.value.resetsHost
+
 /** Whether the pod's ordinal or one of its volumes now belongs elsewhere. */
 export function isReplaced(pod: GuardedPod, self: string, records: OwnSiteLog['records']): boolean {
   const ordinal = pod.isOrdinal ? records.get<{ uid: string; node: string }>(`pods/${pod.name}`)?.value : undefined

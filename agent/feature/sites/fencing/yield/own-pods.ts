@@ -30,6 +30,7 @@ export async function readPods(
   client: Client,
   { records, status }: OwnSiteLog,
   hasContainer: (uid: string) => boolean,
+  resetsHost: boolean,
 ): Promise<PodFacts[]> {
   const { nodeName } = node.assignment
   const view = node.localApi.registry.view()
@@ -56,7 +57,9 @@ export async function readPods(
     // A holder that is still starting has no report.
     const asked = isRunning ? [] : volumesOf(pod).map((name) => node.holderReports.ask(nodeName, name).catch(() => []))
     const volumeError = (await Promise.all(asked)).flat().find(({ missing }) => missing)?.error
-    return { uid, name: keyOf(pod), isRunning, runtimeError: outage ?? known?.sandboxError, volumeError }
+    // The spec of any pod can break its sandbox, and must not reboot the server.
+    const sandboxError = resetsHost ? undefined : known?.sandboxError
+    return { uid, name: keyOf(pod), isRunning, runtimeError: outage ?? sandboxError, volumeError }
   }
   return Promise.all(own.filter(isProtected).map(factsOf))
 }

@@ -13,6 +13,7 @@ import type { Warning } from '../../../../framework/warning.ts'
 import { GuardFiles } from '../guard/files.ts'
 import { reportedFault } from '../protocol/exchange.ts'
 import type { YieldOrder } from '../protocol/fault.ts'
+import { isExternal } from '../protocol/records.ts'
 import { acceptance, canYield, isFault, nextOutage, type Outage, obstructsFailover, recentYield } from './decisions.ts'
 import { hasContainer, type PodSources, readPods } from './own-pods.ts'
 import { serverYielded, yieldRefused } from './warnings.ts'
@@ -91,7 +92,8 @@ export async function start(
       }
       refusals = refused
       if (!peers) return own && faultCheckMs
-      const pods = await readPods(node, client, own, machine.hasContainer)
+      const resetsHost = files.order?.pods.some(isExternal) === true
+      const pods = await readPods(node, client, own, machine.hasContainer, resetsHost)
       const hasYielded = yieldsIn(own).has(nodeName)
       // No pod starts on a fenced server, so only another attempt can show that the fault has ended.
       const triesAgain = hasYielded && !recentYield(own.records, clock.nowMs())

@@ -52,6 +52,8 @@ export const mutations: Mutation[] = [
     file: `${fencing}/guard/guard.ts`, from: " && next.reset !== 'due'", to: '' },
   { name: 'a server without a watchdog promises a reset', scene: 'csi-without-watchdog/copied', violates: 'one server for a CSI volume',
     file: `${fencing}/guard/guard.ts`, from: 'next.reset && !watchdogProblem', to: 'true' },
+  { name: 'a server with CSI volumes yields for a sandbox', scene: 'csi-failing-sandbox/copied', violates: 'a failing sandbox resets no server',
+    file: `${fencing}/yield/own-pods.ts`, from: 'resetsHost ? undefined : ', to: '' },
   { name: 'a confirmation needs no quorum', scene: 'pulled-cable/copied', violates: 'one writer',
     file: `${fencing}/protocol/confirmation.ts`, from: 'await own.barrier()', to: '' },
   { name: 'the exemption outlasts the only vote', scene: 'shared-vote/copied', violates: 'one writer',

@@ -9,7 +9,7 @@ import type { Shop } from '../shop.ts'
 import { pair, type Situation, withoutRouter, withRouter } from './situation.ts'
 
 /** The container exits, and does not start again. */
-function keepDown(server: Server, cause: NodeFaults['pods']): void {
+export function keepDown(server: Server, cause: NodeFaults['pods']): void {
   server.faults.pods = cause
   for (const uid of server.containers.keys()) server.stopContainer(uid)
 }
