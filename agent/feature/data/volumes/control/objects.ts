@@ -36,7 +36,8 @@ export function volumeFor(
       claim: referenceTo(claim),
       policy,
       origin: { mountOptions: storageClass.mountOptions },
-      ...(isForManyNodes(claim) && { prefersShare: true }),
+      // A converted PVC is an existing one, which is shared only on request.
+      ...(isForManyNodes(claim) && source?.kind !== 'folder' && { prefersShare: true }),
       ...(source && { source }),
     },
     status: { epoch: 1, primary, copies: [] },

@@ -1,6 +1,14 @@
 import { afterEach, expect, test } from 'bun:test'
-import { sharedAnnotation } from '../../../../../api/object/volume-kind.ts'
-import { deployments, nodes, persistentvolumeclaims, pods } from '../../../../../api/schema/generated/resources.ts'
+import { replicatedVolumes, sharedAnnotation } from '../../../../../api/object/volume-kind.ts'
+import {
+  deployments,
+  nodes,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+  storageclasses,
+} from '../../../../../api/schema/generated/resources.ts'
+import { persistentVolumeFor, volumeFor } from './objects.ts'
 import { VolumeScene } from './test/scene.ts'
 
 let scene: VolumeScene
@@ -85,6 +93,25 @@ test('a volume that declines is shared on request', async () => {
   await wish('true')
   await restartAfter(10)
   expect(await hosts()).toEqual(['node-0', 'node-1'])
+})
+
+test.each([
+  ['stays on one node', {}, undefined],
+  ['is shared on request, after its conversion', { [sharedAnnotation]: 'true' }, { slot: 1 }],
+])('a converted volume %s', async (_, annotations, share) => {
+  await start()
+  await deploy()
+  await scene.addClaim('old', 'auto', { accessModes: ['ReadWriteMany'], volumeName: 'pvc-old' })
+  await scene.patch(persistentvolumeclaims, 'old', { metadata: { annotations } })
+  const claim = await scene.of(persistentvolumeclaims).get('old')
+  const storageClass = await scene.of(storageclasses).get('auto')
+  const volume = volumeFor(claim, storageClass, 'pvc-old', 'node-0', { kind: 'folder', path: '/storage/pvc-old' })
+  await scene.of(replicatedVolumes).create({ ...volume, status: { ...volume.status, provisioning: true } })
+  await scene.pass(5)
+  expect((await scene.volume('old')).spec.share).toBeUndefined()
+  await scene.of(persistentvolumes).create(persistentVolumeFor(claim, volume))
+  await scene.pass(5)
+  expect((await scene.volume('old')).spec.share).toEqual(share)
 })
 
 test('a pod that names its node does not keep a new PVC from being bound', async () => {

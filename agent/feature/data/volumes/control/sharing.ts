@@ -40,8 +40,9 @@ export async function shareVolume(
     if (!isForManyNodes(claim)) await writer.update(replicatedVolumes, { ...volume, spec })
     return undefined
   }
-  // A folder that is being converted is still in use.
-  if (!wantsShare(volume, claim) || !(status.provisioning || view.persistentVolumeOf(volume))) return undefined
+  // A conversion can still be cancelled until it has replaced the folder's PV.
+  const isNew = status.provisioning && spec.source?.kind !== 'folder'
+  if (!wantsShare(volume, claim) || !(isNew || view.persistentVolumeOf(volume))) return undefined
   // A pod that names its node has it before the PVC is bound, and can mount nothing until then.
   const mayBeMounted = claim.spec?.volumeName && view.podsOf(volume).some((pod) => pod.spec?.nodeName)
   if (mayBeMounted || !isSupported(view, volume)) return undefined

@@ -6,7 +6,7 @@ import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/
 export const sharePorts = [28500, 28899] as const
 export const maxShares: number = sharePorts[1] - sharePorts[0] + 1
 
-/** A volume from before this feature is shared only on request. */
+/** A converted volume, or one from before this feature, is shared only on request. */
 export function wantsShare({ spec }: ReplicatedVolume, claim: PersistentVolumeClaim): boolean {
   const wish = claim.metadata?.annotations?.[sharedAnnotation]
   return isForManyNodes(claim) && (wish === 'true' || (spec.prefersShare === true && wish !== 'false'))

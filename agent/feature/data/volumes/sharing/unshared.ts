@@ -25,10 +25,10 @@ export function unsharedWarnings(view: StoredObjects, volumes: readonly Replicat
     const volume = volumes.find((one) => nameOf(one) === volumeHandleOf(bound))
     if (!volume || volume.spec.share) return undefined
     const { primary } = volume.status
+    const code = wantsShare(volume, claim) ? 'requested' : 'not-requested'
     if (!volumeSupportOf(servers.find((node) => nameOf(node) === primary) ?? {}).shares)
-      return { code: 'obstacle', reason: lacksSupport(primary) }
-    if (freeShareSlot(volumes) === undefined) return { code: 'obstacle', reason: lacksSlot }
-    return { code: wantsShare(volume, claim) ? 'in-use' : 'not-requested' }
+      return { code, obstacle: lacksSupport(primary) }
+    return { code, obstacle: freeShareSlot(volumes) === undefined ? lacksSlot : undefined }
   }
   return (view.list(persistentvolumeclaims) as PersistentVolumeClaim[]).flatMap((claim) => {
     const cause = causeOf(claim)

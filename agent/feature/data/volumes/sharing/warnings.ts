@@ -12,7 +12,10 @@ export const shareNotServed = defineWarning(
   (pvc: string, reason: string) => ({ object: pvc, text: `the file server of the PVC ${pvc} does not run: ${reason}` }),
 )
 
-export type UnsharedCause = { code: 'folder' | 'not-requested' | 'in-use' } | { code: 'obstacle'; reason: string }
+export interface UnsharedCause {
+  code: 'folder' | 'not-requested' | 'requested'
+  obstacle?: string
+}
 
 export const volumeNotShared = defineWarning(
   {
@@ -25,16 +28,17 @@ export const volumeNotShared = defineWarning(
     summary: 'A ReadWriteMany PVC is not shared between servers, so all its pods run on one server.',
     remedy: 'Follow the stated remedy, or accept it by annotating the PVC with `skein.local/shared=false`.',
   },
-  (namespace: string, name: string, cause: UnsharedCause) => ({
-    object: `${namespace}/${name}`,
-    text: `the PVC ${namespace}/${name} asks for several servers, but all its pods run on one${'reason' in cause ? `, because ${cause.reason}` : ''}`,
-    remedy:
-      cause.code === 'folder'
-        ? `run skein volumes convert ${namespace}/${name} --class mirrored`
-        : cause.code === 'not-requested'
-          ? `run kubectl annotate pvc ${name} -n ${namespace} skein.local/shared=true, and then stop all its pods once`
-          : cause.code === 'obstacle'
-            ? 'correct that cause, and then stop all its pods once'
-            : 'upgrade all nodes to this release, and then stop all its pods once',
-  }),
+  (namespace: string, name: string, { code, obstacle }: UnsharedCause) => {
+    const steps = [
+      obstacle && 'correct that cause',
+      code === 'folder' && `run skein volumes convert ${namespace}/${name} --class mirrored`,
+      code !== 'requested' && `run kubectl annotate pvc ${name} -n ${namespace} skein.local/shared=true`,
+      code === 'requested' && !obstacle && 'upgrade all nodes to this release',
+    ]
+    return {
+      object: `${namespace}/${name}`,
+      text: `the PVC ${namespace}/${name} asks for several servers, but all its pods run on one${obstacle ? `, because ${obstacle}` : ''}`,
+      remedy: `${steps.filter(Boolean).join(', ')}, and then stop all its pods once`,
+    }
+  },
 )
