@@ -4,15 +4,19 @@ import type { LostWrites, ReplicatedVolume, VolumeState } from '../../../../../a
 /** For each volume. */
 const maxLostWrites = 8
 
+/** The node's own writes reach the API's validation without being serialized, and undefined is no valid value there. */
+const withoutUnknown = (loss: LostWrites): LostWrites =>
+  Object.fromEntries(Object.entries(loss).filter(([, value]) => value !== undefined)) as unknown as LostWrites
+
 /** In a full list, the oldest entry grows to cover the second. */
 export function withLoss(state: VolumeState, loss: Omit<LostWrites, 'epoch'>): VolumeState {
-  const all = [...(state.lostWrites ?? []), { epoch: state.epoch, ...loss }]
+  const all = [...(state.lostWrites ?? []), withoutUnknown({ epoch: state.epoch, ...loss })]
   const [first, second, ...rest] = all
   if (!first || !second || all.length <= maxLostWrites) return { ...state, lostWrites: all }
   const seconds =
     first.seconds === undefined || second.seconds === undefined ? undefined : first.seconds + second.seconds
   const since = first.since && second.since && [first.since, second.since].sort()[0]
-  return { ...state, lostWrites: [{ ...first, since, until: second.until, seconds }, ...rest] }
+  return { ...state, lostWrites: [withoutUnknown({ ...first, since, until: second.until, seconds }), ...rest] }
 }
 
 /**

@@ -3,6 +3,7 @@ import type { ReplicatedVolume, VolumeState } from '../../../../../api/object/vo
 import { clusterWarnings, reportOf } from '../../../operations/alerts/model/report.ts'
 import { recordLoss } from '../decision/failover.ts'
 import { lostPeriod } from '../decision/loss.ts'
+import { withLoss } from '../decision/loss-record.ts'
 import { promote } from '../decision/promote.ts'
 import { alone, inSync, mirrored, newest, nodesOf, report, specOf } from '../decision/test/samples.ts'
 import { unstoredLossOf, withDiskEpoch } from '../holder/decisions.ts'
@@ -72,6 +73,11 @@ test('a forced mirror has lost the writes since its first fencing, and a current
   const outdated = store(store(mirrored, fence, '08:00:00'), fence, '09:00:00')
   expect(lossesAfter(outdated)).toEqual([{ epoch: 2, from: 'a1', since: at('08:00:00'), until: at('09:59:00') }])
   expect(lossesAfter(store(outdated, markCurrent, '09:30:00'))).toBeUndefined()
+})
+
+test('a loss of unknown length has no undefined fields, which the API would refuse', () => {
+  const { lostWrites } = withLoss(alone, { from: 'a1', since: undefined, until: lost.until, seconds: undefined })
+  expect(lostWrites).toStrictEqual([{ epoch: alone.epoch, from: 'a1', until: lost.until }])
 })
 
 test('a promotion without quorum is one loss, before and after it is stored', () => {
