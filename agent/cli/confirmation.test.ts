@@ -75,9 +75,15 @@ const server = await serveAdmin(
             },
           ],
           deleted: [
-            { name: 'pvc-older', namespace: 'shop', pvc: 'data', deletedAt: '2030-01-31T01:00:00Z' },
-            { name: 'pvc-newer', namespace: 'shop', pvc: 'data', deletedAt: '2030-01-31T03:00:00Z' },
-            { name: 'pvc-other', namespace: 'shop', pvc: 'db', deletedAt: '2030-01-31T03:00:00Z' },
+            {
+              name: 'pvc-older',
+              namespace: 'shop',
+              pvc: 'data',
+              deletedAt: '2030-01-31T01:00:00Z',
+              nodes: ['s2', 's1'],
+            },
+            { name: 'pvc-newer', namespace: 'shop', pvc: 'data', deletedAt: '2030-01-31T03:00:00Z', nodes: ['s1'] },
+            { name: 'pvc-other', namespace: 'shop', pvc: 'db', deletedAt: '2030-01-31T03:00:00Z', nodes: ['s2'] },
           ],
         }) as never,
     ),
@@ -184,6 +190,9 @@ test('the removal of a node names its volumes, and says what is unknown', async 
   expect(await inScript('node remove s2 --force --dry-run')).toMatch(
     /s2 \(down\).*lose this data: unknown.*leave behind this local-path volume: shop\/db \(last backup: none\)/s,
   )
+  expect((await inScript('node remove s2 --dry-run')).match(/undo cannot return it: .*/g)).toEqual([
+    'undo cannot return it: shop/db',
+  ])
 })
 
 test('a restore names the backup that replaces the data, and checks its flags first', async () => {

@@ -71,7 +71,10 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const unknown = (error: Error) => [`unknown (${error.message})`]
     const data = await askNode(flags, nodeDataCall, { name }).catch(unknown)
     const warnings = await askNode(flags, removalWarningsCall, { name }).catch(unknown)
-    const folders = await localPathVolumes(flags, name).catch(unknown)
+    const { folders, deleted } = await volumesOnlyOn(flags, name).catch((error: Error) => ({
+      folders: unknown(error),
+      deleted: [],
+    }))
     const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
     return [
       ...(flags.drain ? [`evict the pods of ${name}, and delete its Node object`] : []),
@@ -81,6 +84,7 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
         (volume) =>
           `${flags.drain && !flags.force ? 'be unable to move' : 'leave behind'} this local-path volume: ${volume}`,
       ),
+      ...deleted.map((volume) => `leave behind this volume in its trash, so that undo cannot return it: ${volume}`),
       ...warnings.map((warning) => `affect other nodes: ${warning}`),
       ...endOfWaiting(awaited, [name]),
     ]
@@ -135,14 +139,17 @@ export const command: CommandGroup = {
   subcommands: [list, remove, voters],
 }
 
-async function localPathVolumes(flags: RunningNodeFlags, node: string): Promise<string[]> {
+async function volumesOnlyOn(flags: RunningNodeFlags, node: string): Promise<{ folders: string[]; deleted: string[] }> {
   const { volumeOverviewCall } = await import('../../feature/data/volumes/index.ts')
-  return (await askNode(flags, volumeOverviewCall)).summaries
-    .filter(({ mode, primary }) => mode === 'local-path' && primary === node)
-    .map(
-      ({ name, namespace, pvc, lastBackup }) =>
-        `${pvc ? `${namespace}/${pvc}` : name} (last backup: ${lastBackup ?? 'none'})`,
-    )
+  const { summaries, deleted = [] } = await askNode(flags, volumeOverviewCall)
+  const textOf = ({ name, namespace, pvc }: { name: string; namespace?: string; pvc?: string }): string =>
+    pvc ? `${namespace}/${pvc}` : name
+  return {
+    folders: summaries
+      .filter(({ mode, primary }) => mode === 'local-path' && primary === node)
+      .map((one) => `${textOf(one)} (last backup: ${one.lastBackup ?? 'none'})`),
+    deleted: deleted.filter(({ nodes }) => nodes.join() === node).map(textOf),
+  }
 }
 
 function votersText({ wanted, members, voters }: VotersView): string {
