@@ -77,11 +77,6 @@ export async function commitExecutable(commit: string): Promise<string> {
 
 const lastRelease: string = releases.at(-1)!.version
 
-/** Otherwise the first test of each release would spend its time limit on the build. */
-export async function buildAllReleases(): Promise<void> {
-  for (const { commit } of releases) await commitExecutable(commit)
-}
-
 /** The executable of a release in scripts/releases.json, by default of the last one. */
 export function releaseExecutable(version: string = lastRelease): Promise<string> {
   const release = releases.find((listed) => listed.version === version)

@@ -3,13 +3,16 @@
  * They return no outcome if they were asked only to print.
  */
 
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import releases from '../../releases.json'
 import { type Outcome, sumOutcomes } from '../job.ts'
 import { root } from '../parts.ts'
 import { leftOut } from './budgets.ts'
 import { gateParts, selectParts } from './gate.ts'
 import { type Inputs, readInputs, resultsFile } from './inputs.ts'
+import { neededReleases } from './needed-releases.ts'
 import { blockers, partTable, stepTable } from './report.ts'
 import { Results } from './results.ts'
 import { oldestFirst, rotationSteps, turns } from './rotation.ts'
@@ -26,7 +29,11 @@ function contextOf(steps: readonly Step[], { keyOf }: Inputs): RunContext {
 function printNeeds(steps: readonly Step[], { filesOf }: Inputs): undefined {
   const uses = (file: string) => steps.some((step) => isLong(step) && filesOf(step).has(file))
   if (steps.length > 0) console.log('build')
-  if (uses('test/lab/other-release.ts')) console.log('releases')
+  const files = new Set(steps.filter(isLong).flatMap((step) => [...filesOf(step)]))
+  const tests = [...files].filter((file) => /\.long\.ts$|(^|\/)test\/.*\.ts$/.test(file))
+  const sources = tests.map((file) => readFileSync(join(root, file), 'utf8'))
+  const versions = releases.map(({ version }) => version)
+  for (const version of neededReleases(sources, versions)) console.log(`release=${version}`)
   if (uses('test/conformance/run.ts')) console.log('kubernetes')
   if (uses('test/clients/opentofu.long.ts')) console.log('micromamba')
 }

@@ -9,6 +9,7 @@ import { budgets, leftOut } from './budgets.ts'
 import { variablesIn } from './environment.ts'
 import { gateMinutes, gateParts, selectParts } from './gate.ts'
 import { readInputs, resultsFile } from './inputs.ts'
+import { neededReleases } from './needed-releases.ts'
 import { blockers, stepTable } from './report.ts'
 import { type Result, Results } from './results.ts'
 import { rotationSteps, turns } from './rotation.ts'
@@ -188,4 +189,16 @@ test('an interruption keeps the passes of the finished steps', async () => {
   const steps = [step('finished', passing), step('running', endless), step('interrupting', interrupting)]
   expect(await run(steps).catch(String)).toContain('interrupted by SIGINT')
   expect(stepTable(steps, contextOf(steps))).toMatch(/finished +passed.*\nrunning +no pass.*\ninterrupting +no pass/)
+})
+
+test.each<[string[], string[]]>([
+  [['commitExecutable(commit)', 'export function releaseExecutable(version: string)'], []],
+  [['releaseExecutable()'], ['0.3.0']],
+  [
+    ["releaseExecutable('0.2.0')", "releaseExecutable('0.1.0'), releaseExecutable('0.2.0')"],
+    ['0.1.0', '0.2.0'],
+  ],
+  [['releaseExecutable(version)'], ['0.1.0', '0.2.0', '0.3.0']],
+])('a run of %j builds the releases %j first', (sources, needed) => {
+  expect(neededReleases(sources, ['0.1.0', '0.2.0', '0.3.0'])).toEqual(needed)
 })
