@@ -93,7 +93,10 @@ export function trashedImages(all: Iterable<HeldState>, earlyPurges: Pick<EarlyP
           const isEnough = trimmedBytes >= missing.bytes
           return !isEnough && !isLate && (await purge(held, deleted, earlyPurges)) ? bytes : trimmedBytes
         })
-        .finally(() => blocked.delete(held))
+        .finally(() => {
+          held.isGivingWay = false
+          blocked.delete(held)
+        })
       const late = (): Error => {
         isLate = true
         return new Error(`the deleted volume ${id} does not respond`)
@@ -104,11 +107,15 @@ export function trashedImages(all: Iterable<HeldState>, earlyPurges: Pick<EarlyP
   })
 }
 
-/** The volume stays in the trash while another node has an image of it, or may have one. */
+/**
+ * The volume stays in the trash while another node has an image of it, or may have one. This node stops reporting its image
+ * before it asks, so of two nodes that give way at once, at least one finds that it is the last.
+ */
 async function hasLastImage(held: HeldState): Promise<boolean> {
   if (held.role === 'orphan' || held.volume.status.purged) return false
+  held.isGivingWay = true
   const { reports, silent } = await held.hearOthers([])
-  const mayHaveImage = reports.some(({ capacityBytes, error }) => capacityBytes > 0 || error !== undefined)
+  const mayHaveImage = reports.some(({ capacityBytes, error, missing }) => capacityBytes > 0 || (error && !missing))
   return !mayHaveImage && !silent.some((node) => held.parts.isKnown(node))
 }
 
@@ -120,6 +127,8 @@ async function purge(
   // Without quorum, this rejects before the purge is announced.
   if (held.role === 'primary') await held.update(() => undefined)
   const isLast = await hasLastImage(held)
+  // After an undelete, the image that a copy has just reported may be a new, empty one.
+  if (!isLast && held.role === 'primary') await held.update(() => undefined)
   if (!isSpare(held)) return false
   const remove = async (): Promise<void> => {
     // Through the cluster, so that either this or a concurrent undelete fails.

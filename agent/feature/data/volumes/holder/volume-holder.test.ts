@@ -143,6 +143,31 @@ test('the last copy that gives way purges the volume', async () => {
   expect([await scene.giveWay(), scene.state.purged]).toEqual([true, true])
 })
 
+test('an image that is giving way is not reported to another full node, and an undelete saves it', async () => {
+  await runWith({ populated: false })
+  scene.others.b = { newest }
+  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
+  let reported: unknown
+  scene.whileAsking = async () => {
+    scene.whileAsking = undefined
+    reported = await scene.node.reports('v')
+    // The holder's watch has not delivered this yet.
+    const { trashedAt: _, ...status } = scene.state
+    scene.volume = { ...scene.volume!, metadata: { name: 'v', resourceVersion: '1000' }, status }
+  }
+  expect([await scene.giveWay(), reported]).toEqual([false, []])
+  expect(await scene.node.reports('v')).toHaveLength(1)
+})
+
+test('a copy does not rely on a primary that reports its image as missing', async () => {
+  await runWith({ primary: 'b', copies: ['a'] })
+  await runWith({ ...scene.state, trashedAt: '2030-01-01T00:00:00Z' })
+  scene.others.b = { capacityBytes: 0, missing: true, error: 'the data is missing' }
+  const { trashedAt: _, ...status } = scene.state
+  scene.volume = { ...scene.volume!, metadata: { name: 'v', resourceVersion: '1000' }, status }
+  expect(await scene.giveWay()).toBe(false)
+})
+
 test('a volume in the trash keeps only its data, and returns whole once it has its reservation', async () => {
   const [trashedAt, orders] = ['2030-01-01T00:00:00Z', randomBytes(2 ** 18)]
   await runWith({ populated: false })

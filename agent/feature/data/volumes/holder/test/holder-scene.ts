@@ -16,6 +16,8 @@ export class HolderScene {
   hooks: VolumeHooks = {}
   /** The answers of other nodes. The rest are unreachable. */
   others: Record<string, Partial<HolderReport>> = {}
+  /** Runs while another node is being asked. */
+  whileAsking: (() => unknown) | undefined
   /** All Volumes of the cluster but `v`. */
   otherVolumes: ReplicatedVolume[] = []
   /** Why the disk has no room. */
@@ -94,6 +96,7 @@ export class HolderScene {
 
   #parts(): HolderParts {
     const ask = async (node: string): Promise<HolderReport[]> => {
+      await this.whileAsking?.()
       if (!this.others[node]) throw new Error('unreachable')
       return [
         {
