@@ -3,12 +3,17 @@ import { isReason } from '../../../../api/object/api-error.ts'
 import {
   persistentvolumeclaims,
   persistentvolumes,
+  pods,
   storageclasses,
 } from '../../../../api/schema/generated/resources.ts'
-import type { PersistentVolume, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ControlContext } from '../../controller-runtime/context.ts'
 import { type ControllerDefinition, watch } from '../../controller-runtime/controller.ts'
 import { isDeleting, keyFor, keyOf, nameOf } from '../../object/meta.ts'
+import { claimNamesOf } from '../../object/pod-pvcs.ts'
+import { volumeHandleOf } from '../../object/replicated-volume.ts'
+import { podsOfGoneClaim } from '../../object/unclaimed-use.ts'
+import { isLocalPath } from '../../object/volume-match.ts'
 import { planClaim, statusIn, unbound, volumePhase } from './binding.ts'
 
 const volumePrefix = '//volume/'
@@ -30,6 +35,9 @@ export function volumeController({ client, informers }: ControlContext): Control
     const meant = claimRef ? [keyFor(claimRef.namespace, claimRef.name ?? '')] : pendingKeys()
     return [volumePrefix + nameOf(volume), ...meant]
   }
+  /** The PVs whose release waits for pods. */
+  const awaitingPods = new Set<string>()
+  const keysOfPod = (pod: Pod) => (claimNamesOf(pod).length > 0 ? [...awaitingPods] : [])
   return {
     name: 'persistentvolume-controller',
     account: 'persistent-volume-binder',
@@ -42,9 +50,11 @@ export function volumeController({ client, informers }: ControlContext): Control
       }),
       watch(persistentvolumes, keysOfVolume),
       watch(storageclasses, pendingKeys),
+      watch(pods, keysOfPod),
     ],
     async reconcile(key, writer) {
       if (key.startsWith(volumePrefix)) {
+        awaitingPods.delete(key)
         const volume = volumes.get(key.slice(volumePrefix.length))
         if (!volume) return undefined
         const { namespace, name = '' } = volume.spec?.claimRef ?? {}
@@ -59,6 +69,10 @@ export function volumeController({ client, informers }: ControlContext): Control
           if (phase === 'Released') {
             const claim = await newestClaimOf(client, volume)
             phase = volumePhase(volume, () => claim)
+            // Before the list, so that a pod which ends meanwhile queues the PV again.
+            awaitingPods.add(key)
+            if (await isStillUsed(client, volume, claim)) return undefined
+            awaitingPods.delete(key)
           }
           await writer.updateStatus(persistentvolumes, { ...volume, status: statusIn(volume, phase) })
         }
@@ -86,6 +100,18 @@ export function volumeController({ client, informers }: ControlContext): Control
       return isPending(claim) ? pendingCheckMs : undefined
     },
   }
+}
+
+/** Unlike upstream, a PV of Skein's own provisioners stays Bound while a pod uses it, so that it cannot reach the trash. */
+async function isStillUsed(
+  client: Client,
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim | undefined,
+): Promise<boolean> {
+  if (volume.status?.phase !== 'Bound' || !(isLocalPath(volume) || volumeHandleOf(volume))) return false
+  const reference = volume.spec!.claimRef!
+  const { items } = await client.resource(pods, reference.namespace).list()
+  return podsOfGoneClaim(reference, claim, items).length > 0
 }
 
 async function newestClaimOf(client: Client, { spec }: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {

@@ -21,6 +21,7 @@ import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { folderWarnings } from './folder-report.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './provisioner.ts'
 import { isScratch } from './scratch.ts'
+import { ignoreNotFound } from './volume-origin.ts'
 
 let directory: string
 let api: LocalApi
@@ -137,6 +138,7 @@ test('a claim and its volume that are deleted while the node is off take their d
   const name = await whileOff(async (volume) => {
     await deleteClaim()
     await volumes().delete(volume)
+    await setStatus(volume, { phase: 'Released' })
   })
   await until('the folder is gone', () => !existsSync(join(directory, name)))
   await until('the volume is gone', () => isGone(name))
@@ -152,11 +154,17 @@ test('data whose policy became Retain while the node was off stays', async () =>
   expect(readdirSync(join(directory, name))).toEqual(['file'])
 })
 
-test('a volume that is deleted while its claim is there waits for the claim', async () => {
-  const name = await whileOff((volume) => volumes().delete(volume))
+test('a deleted PV keeps its folder until it is released, even without its PVC', async () => {
+  const name = await whileOff(async (volume) => {
+    await volumes().delete(volume)
+    await deleteClaim()
+    await client
+      .resource(persistentvolumeclaims, 'default')
+      .patch('data', { metadata: { finalizers: null } }, { type: 'merge' })
+      .catch(ignoreNotFound)
+  })
   await workedOnAll()
   expect(readdirSync(join(directory, name))).toEqual(['file'])
-  await deleteClaim()
   await setStatus(name, { phase: 'Released' })
   await until('the folder is gone', () => !existsSync(join(directory, name)))
 })

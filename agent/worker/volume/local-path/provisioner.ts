@@ -247,7 +247,8 @@ export class LocalPathProvisioner {
       if (!isSame || volume.spec?.persistentVolumeReclaimPolicy !== 'Delete') return
       const isReleased = volume.status?.phase === 'Released'
       if ((isReleased || volume.spec.claimRef?.uid) && (wasBound(volume) || (await this.#isEmpty(name)))) {
-        if (isReleased || !(await this.#isClaimed(volume))) await this.#remove(volume)
+        // Only the binder knows whether a PVC or a pod still uses it.
+        if (isReleased) await this.#remove(volume)
         return
       }
     }
@@ -294,16 +295,6 @@ export class LocalPathProvisioner {
       return realpathSync(dirname(path)) === this.#own.path
     } catch {
       return false
-    }
-  }
-
-  async #isClaimed({ spec }: PersistentVolume): Promise<boolean> {
-    const { namespace, name = '', uid } = spec!.claimRef!
-    try {
-      return (await this.#client.resource(persistentvolumeclaims, namespace).get(name)).metadata?.uid === uid
-    } catch (error) {
-      if (isReason(error, 'NotFound')) return false
-      throw error
     }
   }
 

@@ -5,8 +5,10 @@ import { classChosenAnnotation } from '../../../../../api/object/site.ts'
 import { createObject } from '../../../../../api/resource/write/write.ts'
 import {
   persistentvolumeclaims as claims,
+  deployments,
   namespaces,
   persistentvolumes,
+  pods,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
 import { manifestFor } from '../../../../worker/volume/local-path/folder-manifest.ts'
@@ -123,5 +125,28 @@ test.each([true, false])(
     await t.delete(claims, 'a')
     expect((await apply(claims, chosen())).join().includes('run skein protect shop')).toBe(wasConverted)
     expect(classChosenAnnotation in ((await t.of(claims).get('a')).metadata.annotations ?? {})).toBe(!wasConverted)
+  },
+)
+
+test.each(['is undone', 'stands', 'is followed by a new PVC'])(
+  'a volume stays out of the trash while a pod uses it, if a deletion without the finalizer %s',
+  async (what) => {
+    await t.create(claims, claim('a'))
+    await t.create(deployments, workload('web', {}, { persistentVolumeClaim: { claimName: 'a' } }))
+    const [volume, pod] = [await t.volumeOf('a'), (await t.of(pods).list()).items[0]!.metadata.name!]
+    const revision = await t.delete(claims, 'a')
+    await t.patch(claims, 'a', { metadata: { finalizers: null } })
+    if (what === 'is followed by a new PVC') await t.create(claims, claim('a'))
+    expect([t.data().includes(volume), t.trash.list()]).toEqual([true, []])
+    expect((await t.health())[0]).toContain(`skein undo ${revision}, or give it up with kubectl delete pod ${pod}`)
+    if (what === 'is undone') {
+      await t.reverse({ revision })
+      const { spec, status } = await t.of(claims).get('a')
+      expect([spec!.volumeName, status!.phase, t.data()]).toEqual([volume, 'Bound', [volume]])
+    } else {
+      await t.delete(pods, pod)
+      expect(t.trash.list()).toMatchObject([{ volume }])
+    }
+    expect((await t.health()).join()).not.toContain('still uses')
   },
 )

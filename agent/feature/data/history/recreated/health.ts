@@ -1,24 +1,27 @@
-/** The health warnings about PVCs that wait for their earlier data, and about data that a renamed StatefulSet has left behind. */
+/** The health warnings about PVCs that wait for their earlier data, and about data that a deleted PVC or a renamed StatefulSet has left behind. */
 
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import {
   persistentvolumeclaims,
+  persistentvolumes,
   pods,
   statefulsets,
   storageclasses,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
-import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { isDeleting, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
+import { podsOfGoneClaim } from '../../../../control/object/unclaimed-use.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { awaitedOrphan } from '../../volumes/light-index.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitedUndo, isReconciled, releaseOf } from '../model/reconcilers.ts'
 import { keyOf } from '../model/stored-object.ts'
-import { claimAwaitsOrphan, claimAwaitsUndo, dataLeftBehind } from './warnings.ts'
+import { rebindingAdvice } from './risks.ts'
+import { claimAwaitsOrphan, claimAwaitsUndo, claimGoneInUse, dataLeftBehind } from './warnings.ts'
 
 const maxOverlapMs = 3_600_000
 
@@ -29,7 +32,26 @@ export async function earlierDataWarnings(sources: HistorySources): Promise<Warn
   const left = sets.flatMap((set) => unusedClaims(view, set).map((unused) => renameWarning(sources, set, unused)))
   // Several StatefulSets may look like the successor.
   const byClaim = new Map((await Promise.all(left)).flatMap((one) => (one ? [[one.subject, one] as const] : [])))
-  return [...waiting, ...byClaim.values()]
+  const volumes = view.list(persistentvolumes) as PersistentVolume[]
+  const inUse = await Promise.all(volumes.map((volume) => goneClaimWarnings(sources, view, volume)))
+  return [...waiting, ...inUse.flat(), ...byClaim.values()]
+}
+
+async function goneClaimWarnings(
+  { store, decrypt }: HistorySources,
+  view: ClusterView,
+  { metadata, spec, status }: PersistentVolume,
+): Promise<Warning[]> {
+  const { namespace = '', name = '', uid } = spec?.claimRef ?? {}
+  const present = view.get(persistentvolumeclaims, namespace, name)?.object as PersistentVolumeClaim | undefined
+  if (status?.phase !== 'Bound' || !uid || present?.metadata?.uid === uid) return []
+  const [pod] = podsOfGoneClaim(spec!.claimRef!, present, view.list(pods, namespace) as Pod[])
+  if (!pod) return []
+  const { lastDeletion } = await import('./former-data.ts')
+  const key = keyOf('persistentvolumeclaims', namespace, name)
+  const deletion = await lastDeletion(store.past.decryptedBy(decrypt), key, store.revision + 1, present?.metadata?.uid)
+  const recovery = deletion ? `skein undo ${deletion.place.revision}` : rebindingAdvice(metadata!.name!)
+  return [claimGoneInUse(namespace, name, nameOf(pod), recovery)]
 }
 
 function waitingWarning(view: ClusterView, claim: ApiObject): Warning | undefined {

@@ -15,6 +15,10 @@ export const fluxPrunesData = defineRisk(
   }),
 )
 
+/** Without the UID of its former PVC, a PV binds to the next PVC of that name. */
+export const rebindingAdvice = (volume: string): string =>
+  `kubectl patch pv ${volume} -p '{"spec":{"claimRef":{"uid":null}}}', and then create the PVC again`
+
 export const earlierDataKept = defineRisk(
   {
     code: 'pvc-earlier-data-kept',

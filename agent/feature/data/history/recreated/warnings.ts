@@ -45,6 +45,25 @@ export const claimAwaitsOrphan = defineWarning(
   },
 )
 
+export const claimGoneInUse = defineWarning(
+  {
+    code: 'pvc-deleted-in-use',
+    severity: 'critical',
+    scope: 'cluster',
+    causedBy: [],
+    plural: 'deleted PVCs are still in use',
+    isForTenants: true,
+    summary:
+      'The finalizer of a deleted PVC was removed, and a pod still uses its volume. The next pod will not get that volume.',
+    remedy: 'Run skein undo with the revision of the deletion. If you do not need the data, delete the pod.',
+  },
+  (namespace: string, name: string, pod: string, recovery: string) => ({
+    object: `${namespace}/${name}`,
+    text: `the PVC ${namespace}/${name} was deleted, but the pod ${pod} still uses its volume, which the next pod will not get`,
+    remedy: `keep the data with ${recovery}, or give it up with kubectl delete pod ${pod} -n ${namespace}`,
+  }),
+)
+
 export const dataLeftBehind = defineWarning(
   {
     code: 'statefulset-data-left-behind',

@@ -148,3 +148,19 @@ test('a scratch volume skips the trash, unless its PVC was detached from the pod
   )
   expect(kept.map(({ spec }) => spec.claim.name).sort()).toEqual(['data-job', 'job-kept'])
 })
+
+test('a volume that a pod uses is neither trashed nor purged, even without the finalizers of its PVC and PV', async () => {
+  scene = await VolumeScene.start()
+  const name = await startWithVolume()
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  await scene.of(pods).create({ metadata: { name: 'db' }, spec: { containers: [{ name: 'c', image: 'i' }], volumes } })
+  await scene.pass(10)
+  await deleteClaim()
+  await scene.patch(persistentvolumeclaims, 'data', { metadata: { finalizers: null } })
+  await scene.pass(3)
+  expect((await scene.volume()).status.trashedAt).toBeUndefined()
+  await scene.of(persistentvolumes).delete(name)
+  await scene.patch(persistentvolumes, name, { metadata: { finalizers: null } })
+  await scene.pass(3)
+  expect(String(await failureOf(purgeVolume(scene.cluster.client, name)))).toContain('the pod shop/db still uses it')
+})

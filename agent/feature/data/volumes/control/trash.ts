@@ -8,8 +8,14 @@ import {
   trashAgeSeconds,
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
-import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
-import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
+import {
+  namespaces,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../../../api/schema/generated/resources.ts'
+import { isDeleting, keyOf, nameOf, uidOf } from '../../../../control/object/meta.ts'
+import { podsOfGoneClaim } from '../../../../control/object/unclaimed-use.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { claimNamed } from '../../../../worker/volume/local-path/folder-manifest.ts'
 import { retentionMs } from '../../../../worker/volume/local-path/trash-policy.ts'
@@ -43,6 +49,10 @@ export async function purgeVolume(client: Client, name: string): Promise<void> {
   const isClaimed = !status.trashedAt && claim?.metadata?.uid === spec.claim.uid
   const obstacle = isClaimed ? 'its PVC still exists' : purgeObstacle(volume, (await volumes.list()).items)
   if (obstacle) throw new AdminRefusal(`${name} cannot be purged: ${obstacle}`)
+  // The PVC and the PV go without waiting for the pods if somebody removes their finalizers.
+  const others = status.trashedAt ? [] : (await client.resource(pods, spec.claim.namespace).list()).items
+  const [user] = podsOfGoneClaim(spec.claim, claim, others)
+  if (user) throw new AdminRefusal(`${name} cannot be purged: the pod ${keyOf(user)} still uses it`)
   await volumes.update({
     ...volume,
     status: { ...status, trashedAt: status.trashedAt ?? timestamp(Date.now()), purged: true },
