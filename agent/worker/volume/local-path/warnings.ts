@@ -1,7 +1,7 @@
 import { defineWarning } from '../../../framework/warning.ts'
 
 export const missingFolderAdvice =
-  'Check that the disk is mounted. Do not delete the PVC unless you are sure that the data is lost'
+  'Check that the disk is mounted. After a restore of the cluster, the volume may have been converted since: see skein volumes list. Do not delete the PVC unless you are sure that the data is lost'
 
 export const volumeFoldersOrphaned = defineWarning(
   {

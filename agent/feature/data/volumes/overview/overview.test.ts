@@ -147,3 +147,15 @@ test("a volume's description names the earlier data of its PVC in the trash", as
   expect(descriptionText(summary)).toMatch(/in the trash.*pvc-earlier +node-2/s)
   expect(descriptionText(summary)).not.toContain('pvc-other')
 })
+
+test('a PV that is older than its conversion names the conversion as the remedy', async () => {
+  const [bound] = manifestFor({ name: 'pvc-1', path: '/old/pvc-1' }, { namespace: 'shop', name: 'files' }, 'node-0')
+  await scene.of(persistentvolumes).create(bound)
+  const folder = { name: 'pvc-1', path: '/old/pvc-1', state: 'missing', volume: 'pvc-1', node: 'node-0' }
+  const restored = await sources()
+  restored.clusterVolumes.list = async () => ({ volumes: [folder], trash: [], unanswered: [] }) as VolumeListing
+  const remedy = async () => (await describe(restored, 'shop/files')).problems[0]
+  expect(await remedy()).toContain('mount its disk')
+  restored.holders.ask = async (node) => [{ volume: 'pvc-1', node, role: 'orphan', epoch: 1, capacityBytes: 1 }]
+  expect(await remedy()).toContain('skein volumes convert shop/files')
+})

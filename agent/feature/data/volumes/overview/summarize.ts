@@ -41,10 +41,15 @@ export function summarizeFolder(
   stored: VolumeSummary,
   folder: VolumeListing['volumes'][number] | undefined,
   usedBytes?: number,
+  hasImage = false,
 ): VolumeSummary {
   if (!folder) return stored
   if (folder.state !== 'missing') return { ...stored, state: 'ready', usedBytes }
-  const problem = `the folder of the PVC ${stored.namespace}/${stored.pvc} is missing on ${folder.node}: mount its disk, or restore a backup`
+  const pvc = `${stored.namespace}/${stored.pvc}`
+  const remedy = hasImage
+    ? `it was converted after the restored backup, so run skein volumes convert ${pvc} --class CLASS`
+    : 'mount its disk, or restore a backup'
+  const problem = `the folder of the PVC ${pvc} is missing on ${folder.node}: ${remedy}`
   return { ...stored, state: 'unavailable', problems: [problem] }
 }
 

@@ -148,7 +148,8 @@ async function overviewOf(
       const folder = one.primary
         ? folders.get(`${one.primary}/${one.name}`)
         : listing.volumes.find(({ volume }) => volume === one.name)
-      return [one.name, summarizeFolder(one, folder, folder && usage.get(folder.node)?.[folder.name])]
+      const hasImage = reports.some(({ volume, node }) => volume === one.name && node === folder?.node)
+      return [one.name, summarizeFolder(one, folder, folder && usage.get(folder.node)?.[folder.name], hasImage)]
     }),
   )
   const reportsOf = Map.groupBy(reports, ({ volume }) => volume)
