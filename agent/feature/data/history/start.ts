@@ -1,5 +1,5 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import { persistentvolumeclaims } from '../../../../api/schema/generated/resources.ts'
+import { persistentvolumeclaims, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { SiteHints } from '../../../../api/server/request/server-context.ts'
 import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
@@ -11,6 +11,7 @@ import { undeleteWith } from '../volumes/light-index.ts'
 import { historyAdmin, reversalAdmin } from './admin.ts'
 import { serveHistory } from './api/group.ts'
 import type { HistorySources, OwnNode } from './model/query-context.ts'
+import { isUpgradeRecord } from './model/reconcilers.ts'
 import { recreatedClaimGuard } from './recreated/admission.ts'
 import { earlierDataWarnings } from './recreated/health.ts'
 import { pruningRisks } from './recreated/risks.ts'
@@ -70,7 +71,7 @@ export async function start(node: Needs): Promise<Started> {
     async risks() {
       const view = registry.view()
       const { risks } = pruningRisks(view)
-      if (view.list(persistentvolumeclaims).length === 0) return { risks }
+      if (view.list(persistentvolumeclaims).length === 0 && !view.list(secrets).some(isUpgradeRecord)) return { risks }
       const { emptyStartRisks } = await import('./recreated/empty-start.ts')
       return { risks: [...risks, ...(await emptyStartRisks(sources))] }
     },

@@ -23,7 +23,7 @@ export async function lastNodeOf(
 export async function lastVolumeOf(
   past: TransactionHistory,
   now: Revision,
-  { spec }: ApiObject,
+  { spec }: Pick<ApiObject, 'spec'>,
 ): Promise<PersistentVolume | undefined> {
   const key = keyOf('persistentvolumes', '', String(spec?.volumeName))
   const [last] = await past.before(now + 1, 1, [{ from: key, to: key }])

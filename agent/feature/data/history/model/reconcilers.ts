@@ -1,4 +1,4 @@
-import type { KubernetesObject } from '../../../../../api/object/object.ts'
+import type { ApiObject, KubernetesObject } from '../../../../../api/object/object.ts'
 import { keyOf } from './stored-object.ts'
 
 /** On a PVC that waits for the data of its deleted predecessor: the revision of that deletion. */
@@ -20,6 +20,10 @@ export function isReconciled(object: KubernetesObject | undefined): boolean {
 /** The Helm release that has installed the object. */
 export const releaseOf = (object: KubernetesObject | undefined): string | undefined =>
   object?.metadata?.annotations?.['meta.helm.sh/release-name']
+
+/** Whether the Secret is Helm's record of an upgrade or rollback. */
+export const isUpgradeRecord = ({ type, metadata }: ApiObject): boolean =>
+  type === 'helm.sh/release.v1' && metadata.labels?.version !== '1'
 
 /** The key of the SiteStack, HelmRelease or Kustomization that declares the object. Argo CD's marks do not say where their Application is. */
 export function declarationOf({ metadata }: KubernetesObject): string | undefined {

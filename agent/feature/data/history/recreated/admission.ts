@@ -12,12 +12,15 @@ import {
 import type { StatefulSet } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import {
+  bindCompletedAnnotation,
   localPathProvisioner,
+  provisionedByAnnotation,
   provisionerAnnotation,
   selectedNodeAnnotation,
 } from '../../../../control/object/volume-match.ts'
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitsUndoAnnotation, isReconciled, releaseOf } from '../model/reconcilers.ts'
+import type { FormerData } from './former-data.ts'
 
 const isController = ({ context }: AdmissionRequest): boolean => context.user.name.startsWith('system:serviceaccount:')
 
@@ -28,6 +31,16 @@ function hasOwnPlan({ metadata, spec = {} }: ApiObject): boolean {
   const isHook = 'helm.sh/hook' in annotations || 'argocd.argoproj.io/hook' in annotations
   const isEphemeral = ownerReferences.some(({ kind }) => kind === 'Pod')
   return Boolean(hasSource) || isHook || isEphemeral || 'velero.io/restore-name' in labels
+}
+
+const isExported = ({ metadata, spec }: ApiObject): boolean =>
+  Boolean(spec?.volumeName && metadata.annotations?.[bindCompletedAnnotation])
+
+/** A PV of Skein's own provisioners that was first made for another PVC object. */
+function isReturning({ metadata, spec }: PersistentVolume): boolean {
+  const provisioner = metadata?.annotations?.[provisionedByAnnotation] ?? ''
+  const uid = spec?.claimRef?.uid
+  return [localPathProvisioner, volumeDriver].includes(provisioner) && Boolean(uid) && metadata!.name !== `pvc-${uid}`
 }
 
 function isTemplateOf({ metadata, spec }: StatefulSet, claim: string): boolean {
@@ -67,10 +80,10 @@ function newlySelectedNode({ object, current, view }: AdmissionRequest): string 
 
 /** Makes a re-created PVC wait for its former volume instead of getting an empty one. See DESIGN.md. */
 export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
-  async function hold(request: AdmissionRequest, claim: ApiObject, reconciled: ApiObject[]): Promise<void> {
-    const former = await (await import('./former-data.ts')).findFormerData(sources, request, reconciled)
-    if (!former) return
+  function hold(request: AdmissionRequest, claim: ApiObject, former: FormerData): void {
     const { volume, revision, folderNode } = former
+    // With this mark, a PVC without its PV would be Lost.
+    delete claim.metadata.annotations?.[bindCompletedAnnotation]
     // The default class would be local-path even in a protected namespace, because the PVC names a volume.
     const storageClassName = claim.spec?.storageClassName ?? former.storageClassName
     claim.spec = { ...claim.spec, volumeName: volume, storageClassName }
@@ -85,9 +98,18 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
   async function createClaim(request: AdmissionRequest, claim: ApiObject): Promise<void> {
     if (claim.metadata.annotations?.[classChosenAnnotation])
       await (await import('./empty-start.ts')).unmarkConverted(sources, request)
-    if (!isController(request)) return warn(request, [claim.metadata.name ?? ''])
-    const reconciled = reconciledObjects(request)
-    if (reconciled.length > 0 || hasRetainedVolume(request)) return hold(request, claim, reconciled)
+    const reconciled = isController(request) ? reconciledObjects(request) : undefined
+    const mayWait = reconciled ? reconciled.length > 0 || hasRetainedVolume(request) : releaseOf(claim)
+    const former = mayWait && (await (await import('./former-data.ts')).findFormerData(sources, request, reconciled))
+    if (former) hold(request, claim, former)
+    else if (!reconciled) await warn(request, [claim.metadata.name ?? ''])
+  }
+  async function createExported(request: AdmissionRequest, claim: ApiObject): Promise<void> {
+    const former = await (await import('./former-data.ts')).findExportedData(sources, request)
+    if (former) hold(request, claim, former)
+  }
+  async function createVolume(volume: PersistentVolume): Promise<void> {
+    if (isReturning(volume)) await (await import('./backup-record.ts')).restoreBackupRecord(sources, volume)
   }
   async function warn(request: AdmissionRequest, claims: string[]): Promise<void> {
     if (claims.length > 0) await (await import('./empty-start.ts')).warnOfEarlierData(sources, request, claims)
@@ -103,7 +125,12 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
       if (!object || context.isStaged || subresource !== '') return
       if (definition.resource === 'statefulsets' && definition.group === 'apps' && operation === 'CREATE')
         return isController(request) ? undefined : warn(request, firstClaimsOf(object as unknown as StatefulSet))
-      if (definition.resource !== 'persistentvolumeclaims' || definition.group !== '' || hasOwnPlan(object)) return
+      if (definition.group !== '') return
+      if (definition.resource === 'persistentvolumes' && operation === 'CREATE')
+        return createVolume(object as PersistentVolume)
+      if (definition.resource !== 'persistentvolumeclaims') return
+      if (operation === 'CREATE' && isExported(object)) return createExported(request, object)
+      if (hasOwnPlan(object)) return
       if (operation === 'CREATE') return createClaim(request, object)
       if (sources.wasRestored?.()) return schedule(request)
     },

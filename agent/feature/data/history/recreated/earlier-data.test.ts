@@ -9,6 +9,7 @@ import {
   namespaces,
   persistentvolumes,
   pods,
+  secrets,
   statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
 import { manifestFor } from '../../../../worker/volume/local-path/folder-manifest.ts'
@@ -150,3 +151,44 @@ test.each(['is undone', 'stands', 'is followed by a new PVC'])(
     expect((await t.health()).join()).not.toContain('still uses')
   },
 )
+
+test('health names the command for a retained PV, and afterwards does not advise to swap back', async () => {
+  await t.create(claims, claim('a', 'kept'))
+  const volume = await t.volumeOf('a')
+  await t.delete(claims, 'a')
+  await t.create(claims, claim('a', 'kept'))
+  const patch = { spec: { claimRef: { uid: null } } }
+  expect(await t.health()).toEqual([
+    expect.stringContaining(`kubectl patch pv ${volume} -p '${JSON.stringify(patch)}'`),
+  ])
+  await t.delete(claims, 'a')
+  await t.patch(persistentvolumes, volume, patch)
+  await t.create(claims, { metadata: { name: 'a' }, spec: claimSpec('kept') })
+  expect([await t.volumeOf('a'), await t.health()]).toEqual([volume, []])
+})
+
+test.each([
+  ['pending-upgrade', 'pending-rollback', 'Pending'],
+  ['pending-upgrade', 'pending-install', 'Bound'],
+  ['uninstalling', 'pending-upgrade', 'Bound'],
+])('a PVC that Helm deletes while %s and creates again while %s is %s', async (deleting, creating, expected) => {
+  const annotations = { 'meta.helm.sh/release-name': 'db', 'volume.kubernetes.io/selected-node': node }
+  async function helm(version: number, status: string, change: () => Promise<number>): Promise<number> {
+    const metadata = { name: `sh.helm.release.v1.db.v${version}`, labels: { status, version: String(version) } }
+    await t.create(secrets, { metadata, type: 'helm.sh/release.v1' })
+    const revision = await change()
+    await t.patch(secrets, metadata.name, { metadata: { labels: { status: 'deployed' } } })
+    return revision
+  }
+  const create = () => t.create(claims, claim(name, undefined, { annotations }))
+  await create()
+  const volume = await t.volumeOf(name)
+  const revision = await helm(2, deleting, () => t.delete(claims, name))
+  const risks = deleting === 'uninstalling' ? [] : [expect.stringContaining(`and then run skein undo ${revision}`)]
+  expect(await t.health()).toEqual(risks)
+  await helm(3, creating, create)
+  expect(await phase()).toBe(expected)
+  if (expected === 'Bound') return
+  await t.reverse({ revision })
+  expect([await phase(), t.data(), await t.health()]).toEqual(['Bound', [volume], []])
+})

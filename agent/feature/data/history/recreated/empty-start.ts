@@ -3,18 +3,23 @@
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import { classChosenAnnotation } from '../../../../../api/object/site.ts'
 import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
-import { persistentvolumeclaims } from '../../../../../api/schema/generated/resources.ts'
+import { persistentvolumeclaims, secrets } from '../../../../../api/schema/generated/resources.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { rangeBelow } from '../../../../../mesh/store/view/operations.ts'
 import { bindCompletedAnnotation, boundByControllerAnnotation } from '../../../../control/object/volume-match.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { retentionMs } from '../../../../worker/volume/local-path/trash-policy.ts'
 import type { HistorySources } from '../model/query-context.ts'
+import { isUpgradeRecord, releaseOf } from '../model/reconcilers.ts'
 import { keyOf, living, presentObject, volumeResource } from '../model/stored-object.ts'
 import { folderNodeOf, lastDeletion, mayStillExist } from './former-data.ts'
-import { earlierDataKept } from './risks.ts'
+import { isDroppedByUpgrade } from './helm-upgrade.ts'
+import { claimDropped, earlierDataKept, rebindingAdvice } from './risks.ts'
 
 /** A hint is not worth a longer delay of the request. */
 const patienceMs = 2000
+/** How many of a namespace's last writes to PVCs are searched for a deletion by Helm. */
+const maxClaimWrites = 200
 
 /** The deleted PVC of this name, if it had a volume. Undefined while any other PVC than this successor has the name. */
 async function predecessorOf(
@@ -35,7 +40,7 @@ async function adviceFor(sources: HistorySources, former: ApiObject | undefined)
   const volume = String(former?.spec?.volumeName)
   if (!former || !(await mayStillExist(sources, former, volume))) return undefined
   if (presentObject(registry, keyOf('persistentvolumes', '', volume))?.spec?.persistentVolumeReclaimPolicy === 'Retain')
-    return `the retained PV ${volume}`
+    return `the retained PV ${volume}: to get it back, stop the workload, delete the new PVC, run ${rebindingAdvice(volume)}`
   const node = await folderNodeOf(sources, former)
   const { namespace, name } = former.metadata
   const undelete = `skein volumes undelete ${volume} --pvc ${namespace}/${name}${node ? ` --node ${node}` : ''}`
@@ -57,7 +62,7 @@ export async function warnOfEarlierData(
   await Promise.all(claims.map(warn))
 }
 
-/** The PVCs that were created again during the last trash period, and whose earlier data may still exist. */
+/** The PVCs that were created again or dropped by Helm during the last trash period, and whose earlier data may still exist. */
 export async function emptyStartRisks(sources: HistorySources): Promise<Warning[]> {
   const { registry } = sources
   const riskOf = async ({ metadata: { namespace = '', name = '', uid }, spec }: ApiObject): Promise<Warning[]> => {
@@ -65,12 +70,41 @@ export async function emptyStartRisks(sources: HistorySources): Promise<Warning[
     const advice = former?.spec?.volumeName !== spec?.volumeName && (await inTime(adviceFor(sources, former)))
     return advice ? [earlierDataKept(namespace, name, advice)] : []
   }
-  // A PVC that named its volume did not start empty. After an undelete, the advice would swap the returned data out again.
-  const isRecent = ({ metadata, status }: ApiObject): boolean =>
+  // A PVC that named its volume, or got one that was made for another PVC, did not start empty. After an undelete or a restore,
+  // the advice would swap the returned data out again.
+  const isRecent = ({ metadata, spec, status }: ApiObject): boolean =>
     status?.phase === 'Bound' &&
+    (spec?.volumeName === `pvc-${metadata.uid}` || !String(spec?.volumeName).startsWith('pvc-')) &&
     metadata.annotations?.[boundByControllerAnnotation] !== undefined &&
     registry.clock.nowMs() - Date.parse(metadata.creationTimestamp!) < retentionMs
-  return (await Promise.all(registry.view().list(persistentvolumeclaims).filter(isRecent).map(riskOf))).flat()
+  const recreated = registry.view().list(persistentvolumeclaims).filter(isRecent).map(riskOf)
+  const dropped = upgradedNamespaces(sources).map((namespace) => droppedClaimRisks(sources, namespace))
+  return (await Promise.all([...recreated, ...dropped])).flat()
+}
+
+/** The namespaces in which Helm has upgraded or rolled back a release during the last trash period. */
+function upgradedNamespaces({ registry }: HistorySources): string[] {
+  const isRecent = ({ metadata }: ApiObject): boolean =>
+    registry.clock.nowMs() - Date.parse(metadata.creationTimestamp!) < retentionMs
+  const records = registry.view().list(secrets).filter(isUpgradeRecord).filter(isRecent)
+  return [...new Set(records.map(({ metadata }) => metadata.namespace!))]
+}
+
+async function droppedClaimRisks(sources: HistorySources, namespace: string): Promise<Warning[]> {
+  const { store, registry, decrypt } = sources
+  const past = store.past.decryptedBy(decrypt)
+  const ranges = [rangeBelow(keyOf('persistentvolumeclaims', namespace, ''))]
+  const oldest = (await past.before(store.revision + 1, maxClaimWrites, ranges)).at(-1)
+  const keys = oldest ? await past.changedKeys(ranges, oldest.revision - 1, store.revision, maxClaimWrites) : []
+  const riskOf = async (key: string): Promise<Warning[]> => {
+    const deletion = await lastDeletion(past, key, store.revision + 1)
+    if (!deletion?.object.spec?.volumeName || !(await isDroppedByUpgrade(past, deletion))) return []
+    const { object, place } = deletion
+    const volume = String(object.spec!.volumeName)
+    if (!(await inTime(mayStillExist(sources, object, volume)))) return []
+    return [claimDropped(namespace, object.metadata.name!, releaseOf(object)!, volume, place.revision)]
+  }
+  return (await Promise.all(keys.filter((key) => !living(presentObject(registry, key))).map(riskOf))).flat()
 }
 
 /** A converted PVC's manifest still names local-path. That is no choice of a folder, so health must report the new PVC. */

@@ -16,6 +16,7 @@ import type { HistorySources } from '../model/query-context.ts'
 import { awaitedUndo, declarationOf, isReconciled, releaseOf } from '../model/reconcilers.ts'
 import { keyOf, living, parsedObject, presentObject, volumeResource } from '../model/stored-object.ts'
 import { mayBeFolder } from '../reversal/trashed-volumes.ts'
+import { isDroppedByUpgrade, pendingUpgrade } from './helm-upgrade.ts'
 
 /** How many writes to a Terminating object are searched for the one that deleted it. */
 const maxTerminatingWrites = 200
@@ -26,16 +27,25 @@ interface Deletion {
   object: ApiObject
 }
 
+export interface FormerData {
+  volume: string
+  /** The revision to undo. */
+  revision: Revision
+  storageClassName?: string
+  folderNode?: string
+}
+
 /**
  * The volume of the deleted PVC of this name, and the revision to undo. Undefined if the new PVC may start empty.
  *
- * @param reconciled those of the PVC, its StatefulSet and its namespace that have a reconciler's or Helm's mark
+ * @param reconciled those of the PVC, its StatefulSet and its namespace that have a reconciler's or Helm's mark. Undefined if a person
+ * creates the PVC.
  */
 export async function findFormerData(
   sources: HistorySources,
   request: AdmissionRequest,
-  reconciled: readonly ApiObject[],
-): Promise<{ volume: string; revision: Revision; storageClassName?: string; folderNode?: string } | undefined> {
+  reconciled: readonly ApiObject[] | undefined,
+): Promise<FormerData | undefined> {
   const { store, registry } = sources
   const key = keyOf('persistentvolumeclaims', request.namespace, request.object!.metadata.name ?? '')
   if (presentObject(registry, key)) return undefined
@@ -47,6 +57,9 @@ export async function findFormerData(
   // A PVC that was itself still waiting passes on what it waited for.
   const awaited = awaitedUndo(deletion.object)
   if (awaited === undefined && !deletion.object.metadata.annotations?.[bindCompletedAnnotation]) return undefined
+  const isUpgrade = await pendingUpgrade(past, request.object!, request.namespace, store.revision + 1)
+  if (isUpgrade && (await isDroppedByUpgrade(past, deletion))) return dataOf(sources, deletion)
+  if (reconciled === undefined) return undefined
   const hasChart = reconciled.some((one) => chartsOf(request, one).length > 0)
   const revision =
     (await indirectDeletion(past, deletion, request)) ?? (hasChart ? await manualUninstall(past, deletion) : undefined)
@@ -60,6 +73,26 @@ export async function findFormerData(
   if (areNew.every(Boolean) || !(await mayStillExist(sources, deletion.object, volume))) return undefined
   const folderNode = await folderNodeOf(sources, deletion.object)
   return { volume, revision: awaited ?? revision, storageClassName, folderNode }
+}
+
+/** The data of a deleted PVC that is created again from its own export, which names the volume and claims to be bound. */
+export async function findExportedData(
+  sources: HistorySources,
+  { namespace, object }: AdmissionRequest,
+): Promise<FormerData | undefined> {
+  const { store, registry, decrypt } = sources
+  const key = keyOf('persistentvolumeclaims', namespace, object!.metadata.name ?? '')
+  if (presentObject(registry, key)) return undefined
+  const deletion = await lastDeletion(store.past.decryptedBy(decrypt), key, store.revision + 1)
+  if (!deletion || deletion.object.spec?.volumeName !== object!.spec?.volumeName) return undefined
+  return dataOf(sources, deletion)
+}
+
+async function dataOf(sources: HistorySources, { place, object }: Deletion): Promise<FormerData | undefined> {
+  const { volumeName: volume, storageClassName } = object.spec as { volumeName: string; storageClassName?: string }
+  if (!(await mayStillExist(sources, object, volume))) return undefined
+  const revision = awaitedUndo(object) ?? place.revision
+  return { volume, revision, storageClassName, folderNode: await folderNodeOf(sources, object) }
 }
 
 /** The node that last had the volume of a deleted PVC. Undefined unless that volume is a folder. */

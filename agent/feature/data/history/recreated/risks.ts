@@ -32,6 +32,20 @@ export const earlierDataKept = defineRisk(
   }),
 )
 
+export const claimDropped = defineRisk(
+  {
+    code: 'helm-upgrade-deleted-pvc',
+    isForTenants: true,
+    summary: 'A Helm upgrade or rollback has dropped or renamed a PVC. Its data still exists.',
+    remedy: 'Revert the change, and run skein undo for the PVC that then waits. If you do not need the data, purge it.',
+  },
+  (namespace: string, name: string, release: string, volume: string, revision: number) => ({
+    object: `${namespace}/${name}`,
+    text: `an upgrade of the Helm release ${release} deleted the PVC ${namespace}/${name}, so it runs without the data of volume ${volume}`,
+    remedy: `revert that upgrade, and then run skein undo ${revision}. If you do not need the data, run skein volumes purge ${volume}`,
+  }),
+)
+
 /** Admission has not marked these objects, because they were last written without the safeguards. */
 export function pruningRisks(view: ClusterView): RiskFindings {
   const exposed = view

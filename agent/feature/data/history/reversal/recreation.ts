@@ -134,8 +134,12 @@ export function reviveClaim(plan: Plan, { key, name }: Step, claim: ApiObject): 
   if (!volumeName) return bindingAnnotations
   const trashed = plan.trashed.get(key)
   if (trashed) {
-    if (trashed.location) plan.note(key, `gets its data back from the trash of node ${trashed.location.node}`)
-    else plan.unfinished.set(key, pendingAdvice(key, volumeName, trashed.problem, trashed.command))
+    if (trashed.location) {
+      const { node } = trashed.location
+      const promote = `is back, but its primary ${node} was removed: see skein volumes show ${name.namespace}/${name.name}`
+      const isRemoved = trashed.location.isReplicated && !plan.present(keyOf('nodes', '', node))
+      plan.note(key, isRemoved ? promote : `gets its data back from the trash of node ${node}`)
+    } else plan.unfinished.set(key, pendingAdvice(key, volumeName, trashed.problem, trashed.command))
     // A PVC that names its volume is never given an empty one.
     return bindingAnnotations
   }

@@ -5,6 +5,7 @@ import { trailersText } from '../../../../../api/object/trailers.ts'
 import {
   persistentvolumeclaims as claims,
   namespaces,
+  nodes,
   persistentvolumes,
   services,
   statefulsets,
@@ -184,4 +185,30 @@ test('the undo of a forced replacement leads to the data, and keeps the new addr
   await t.create(services, service(80, '10.43.0.80'))
   expect((await replaceForcibly(services, 'db', service(81, '10.43.0.81'))).obstacles).toEqual([])
   expect((await t.of(services).get('db')).spec).toMatchObject(service(80, '10.43.0.81').spec)
+})
+
+test('an exported PVC that is replaced by force waits, and the undo returns its data and its backup record', async () => {
+  const annotations = { 'skein.local/last-backup': '2030-01-31T02:00:00Z', 'skein.local/last-backup-id': '1/ab' }
+  await t.patch(persistentvolumes, id, { metadata: { annotations } })
+  const exported = async () => {
+    const { metadata, spec } = await t.of(claims).get('a')
+    return { metadata: { name: 'a', annotations: metadata.annotations }, spec }
+  }
+  const [saved, revision] = [await exported(), await t.delete(claims, 'a')]
+  await t.create(claims, saved)
+  await expectWaiting()
+  expect(await t.health()).toEqual([expect.stringContaining(`skein undo ${revision}`)])
+  await t.reverse({ revision })
+  await expectBack()
+  expect((await t.of(persistentvolumes).get(id)).metadata.annotations).toMatchObject(annotations)
+  expect((await replaceForcibly(claims, 'a', await exported())).obstacles).toEqual([])
+  await expectBack()
+})
+
+test('a PVC waits for the trash of a removed node', async () => {
+  const revision = await t.delete(claims, 'a')
+  await t.delete(nodes, 'node-0')
+  t.isRemoved = true
+  expect((await t.reverse({ revision })).unfinished?.[0]?.message).toContain('in the trash of the removed node node-0')
+  await expectWaiting()
 })

@@ -54,7 +54,8 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     return asked.get(node)!
   }
   const matches = ({ trash }: VolumeListing) => trash.filter((one) => one.volume === volume)
-  const first = await ask((await lastNodeOf(past, store.revision, claim)) ?? '')
+  const lastNode = await lastNodeOf(past, store.revision, claim)
+  const first = await ask(lastNode ?? '')
   // The volume may have moved since it was provisioned.
   const found = matches(matches(first).length > 0 ? first : await ask(''))
   const [own, ...more] = found.filter((one) => belongsTo(plan, one, claim))
@@ -72,9 +73,21 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
   const silent = first.unanswered.filter(({ reason }) => reason === 'unreachable').map(({ node }) => node)
   if (silent.length > 0)
     return { volume, problem: `may be in the trash of a node that does not respond (${silent.join(', ')})` }
+  if (lastNode && !plan.present(keyOf('nodes', '', lastNode))) {
+    const time = await lastBackupOf(plan, claim)
+    const backup = time ? `; its last backup is of ${time.slice(0, 19)}Z` : ''
+    return {
+      volume,
+      problem: `may be in the trash of the removed node ${lastNode}, if that joins again with its disk${backup}`,
+    }
+  }
   return present?.spec?.persistentVolumeReclaimPolicy === 'Delete'
     ? { volume, problem: 'is still being deleted' }
     : undefined
+}
+
+async function lastBackupOf({ inquiry: { past, store } }: Plan, claim: ApiObject): Promise<string | undefined> {
+  return (await lastVolumeOf(past, store.revision, claim))?.metadata?.annotations?.['skein.local/last-backup']
 }
 
 function belongsTo(plan: Plan, trashed: Origin, { metadata }: ApiObject): boolean {
@@ -98,8 +111,7 @@ export async function findTrashedVolumes(plan: Plan): Promise<void> {
     recreated.map(async ({ key, wanted }) => {
       const lookup = await lookInTrash(plan, wanted!)
       if (lookup) return void plan.trashed.set(key, lookup)
-      const volume = await lastVolumeOf(plan.inquiry.past, plan.inquiry.store.revision, wanted!)
-      const time = volume?.metadata?.annotations?.['skein.local/last-backup']
+      const time = await lastBackupOf(plan, wanted!)
       if (time) plan.lastBackups.set(key, time)
     }),
   )

@@ -26,7 +26,7 @@ import { refusePartOfHelmRun } from './helm.ts'
 import { isSameContent } from './plan/content.ts'
 import { Plan } from './plan/plan.ts'
 import { createDependents, serviceAddresses } from './recreation.ts'
-import { isReinstalled, isSupersededRelease, returnCompanions } from './reinstallation.ts'
+import { isReinstalled, isSupersededRelease, isWaitingFor, returnCompanions } from './reinstallation.ts'
 
 /** Throws AdminRefusal if there is nothing to undo, and ApiError 403 if the user may not read part of it. */
 export async function planUndo(inquiry: QueryContext, spec: ReversalSpec, isPreview = false): Promise<Plan> {
@@ -57,7 +57,8 @@ export async function planUndo(inquiry: QueryContext, spec: ReversalSpec, isPrev
     hasChanged = true
     const { key, before, after } = change
     const now = living(plan.present(key))
-    if (before && !after && now && (await reportReplacedClaim(plan, key, before, now))) hasReplacedClaim = true
+    const isRecreated = before && now && (!after || isWaitingFor(before, now))
+    if (isRecreated && (await reportReplacedClaim(plan, key, before, now))) hasReplacedClaim = true
     else await takeBack(plan, change)
     if (after === undefined || isReplaced(change)) removals.push(change)
   }

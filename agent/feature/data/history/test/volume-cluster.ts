@@ -27,6 +27,7 @@ import { type HistorySources, queryContextOf } from '../model/query-context.ts'
 import { recreatedClaimGuard } from '../recreated/admission.ts'
 // The guard loads this on demand, and virtual time would not wait for the disk.
 import '../recreated/former-data.ts'
+import '../recreated/backup-record.ts'
 import { emptyStartRisks } from '../recreated/empty-start.ts'
 import '../recreated/forgotten-data.ts'
 import { earlierDataWarnings } from '../recreated/health.ts'
@@ -49,6 +50,8 @@ export class VolumeCluster {
   readonly past: MemoryPast
   /** An edge node lists its trash only if it is asked by name. */
   isEdge = false
+  /** A removed node is not asked for its trash. */
+  isRemoved = false
   /** What the node has kept from before a restore of the cluster. */
   orphans: { folders: VolumeListing['volumes']; images: Awaited<ReturnType<HolderReports['ask']>> } | undefined
   readonly #directory = mkdtempSync(join(tmpdir(), 'skein-volumes-'))
@@ -146,6 +149,7 @@ export class VolumeCluster {
   }
 
   #listing(): VolumeListing {
+    if (this.isRemoved) return { volumes: [], trash: [], unanswered: [] }
     if (!this.#provisioner)
       return { volumes: [], trash: [], unanswered: [{ node: nodeName, reason: 'unreachable', message: 'it is off' }] }
     return {
