@@ -1,11 +1,13 @@
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { readdirSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { encryptionOf } from '../../agent/worker/host/fscrypt.ts'
 import { createRecoveryKey } from '../../mesh/identity/recovery-key.ts'
 import { describeIf } from '../lab/conditional.ts'
 import { countOnDisk, hasFscrypt } from '../lab/encrypted-disk.ts'
 import { LockedSite, markerManifest, markers, untilLines, untilStatus } from '../lab/locked-site.ts'
 import type { Server } from '../lab/server.ts'
+import { until } from '../lab/until.ts'
 
 setDefaultTimeout(400_000)
 
@@ -44,11 +46,35 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
     await a.kubectl(['apply', '-f', '-'], { stdin: markerManifest('later', 'a') })
     await site.enable(a, 'neighbour', '--no-wipe', '--node', 'b')
     await untilLines(a, 'later', 1)
-    for (const server of [a, b]) await server.powerOff()
-    expect(await countOnDisk(a.dataDirectory, markers)).toEqual([0, 0, 0])
+  })
+
+  test('a node unlocks after a power cut that left its neighbour with the share of an unfinished rotation', async () => {
+    const shares = () => readFileSync(`${b.dataDirectory}/.skein-lock/shares.json`, 'utf8')
+    const before = shares()
+    // The trial then waits for its timeout.
+    const rules = 'table ip test { chain out { type filter hook output priority 0; ip daddr 224.0.0.0/4 drop; }; }'
+    await a.host.output(['nft', rules])
+    const rotation = site.withKey(a, ['lock', 'rotate', '--no-wipe'])
+    await until('b holds the new share', async () => shares() !== before)
+    await a.powerOff()
+    await rotation
+    await a.start()
+    await a.ready()
+    await untilLines(a, 'records', 4)
+  })
+
+  test('a node in use gets a new disk key, and keeps its volume', async () => {
+    const before = encryptionOf(a.dataDirectory).keyId
+    const { stdout, stderr } = await site.withKey(a, ['lock', 'rotate', '--no-wipe'])
+    expect(stdout + stderr).toContain('The disk key is replaced')
+    expect(encryptionOf(a.dataDirectory).keyId).not.toBe(before)
+    expect((await untilLines(a, 'records', 6)).slice(3)).toEqual(['volume-4711', 'stop', 'volume-4711'])
+    expect(await a.kubectl(['logs', 'records'])).toContain('logged-4711')
   })
 
   test('one server stays locked alone, and both unlock together', async () => {
+    for (const server of [a, b]) await server.powerOff()
+    expect(await countOnDisk(a.dataDirectory, markers)).toEqual([0, 0, 0])
     await a.start()
     await untilStatus(a, 'no response on the local network')
     for (const args of [
@@ -59,7 +85,7 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
       expect((await site.withKey(a, args)).stderr).toContain('encrypted and locked')
     await b.start()
     await b.ready()
-    expect(await untilLines(a, 'records', 4)).toHaveLength(4)
+    expect(await untilLines(a, 'records', 7)).toHaveLength(7)
   })
 
   test('a removed node needs the recovery key, and can be uninstalled', async () => {

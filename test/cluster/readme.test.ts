@@ -90,6 +90,7 @@ describe('the commands of README and docs', () => {
       'skein lock enable neighbour': 'the recovery key is required',
       'skein lock add tpm': 'not encrypted',
       'skein lock remove tpm': 'not encrypted',
+      'skein lock rotate': 'the recovery key is required',
       'skein lock test': 'not encrypted',
       'skein lock approve till-2 203.0.113.7': 'no node is named',
       'skein keys admit shop-7': 'neither a quarantined node',

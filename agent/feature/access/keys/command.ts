@@ -104,6 +104,9 @@ const rotate: Subcommand<RotateFlags> = {
       context.log.warn(
         `${flags.recoveryKeyFile} is the only copy of the new recovery key, which opens new backups and all encrypted disks: move it off this machine now, and keep any previous key for older backups`,
       )
+      context.log.warn(
+        'a previous recovery key still opens an encrypted disk with an earlier copy of its .skein-lock: to end that, run skein lock rotate on each encrypted node',
+      )
     }
     if (flags.wait !== false) await follow(flags, context, isLockout ? 'complete' : 'switched')
     if (flags.wait !== false && request.keptCertificate) await finishLockout(flags, context)

@@ -5,7 +5,7 @@ import { openSlot } from '../method/open-slot.ts'
 import { bootKeysOf } from '../method/wrapping.ts'
 import type { Method } from '../shared/summary.ts'
 import { installDiskKey, readDiskKey } from '../state/disk-key.ts'
-import type { Header, Slot } from '../state/header.ts'
+import type { Header, InterimSlot, Slot } from '../state/header.ts'
 
 const everySecond: BackoffPolicy = { firstMs: 1000, maxMs: 1000 }
 const retries: Partial<Record<Method, BackoffPolicy>> = {
@@ -26,11 +26,15 @@ export async function awaitDiskKey(root: string, header: Header, waiting: Waitin
   const { log, failed } = waiting
   const done = new AbortController()
   const signal = AbortSignal.any([waiting.signal, done.signal])
-  const request = { keys: bootKeysOf(header), node: header.node, signal, log }
-  const keepTrying = async (slot: Slot) => {
+  const request = { node: header.node, signal, log }
+  const keepTrying = async (slot: Slot | InterimSlot) => {
+    const keys = bootKeysOf('bootSeed' in slot ? slot : header)
     for (const backoff = new Backoff(retries[slot.method] ?? everySecond); ; ) {
       try {
-        return { by: slot.method, key: await openSlot(slot, { ...request, refused: (reason) => failed(slot, reason) }) }
+        return {
+          by: slot.method,
+          key: await openSlot(slot, { ...request, keys, refused: (reason) => failed(slot, reason) }),
+        }
       } catch (error) {
         if (!signal.aborted) failed(slot, (error as Error).message)
       }
@@ -44,7 +48,10 @@ export async function awaitDiskKey(root: string, header: Header, waiting: Waitin
     }
   }
   try {
-    const { by, key } = await Promise.race([byHand(), ...header.slots.map(keepTrying)])
+    const { by, key } = await Promise.race([
+      byHand(),
+      ...[...header.slots, ...(header.interimSlots ?? [])].map(keepTrying),
+    ])
     await installDiskKey(root, key)
     log.info('the data directory is unlocked', { by })
     return key

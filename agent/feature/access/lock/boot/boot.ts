@@ -7,12 +7,14 @@ import { assertNoneRuns } from '../../../../framework/status.ts'
 import { isMarked } from '../../../../worker/volume/local-path/node-path.ts'
 import { isOpen, mountEncrypted, undoPartialMount } from '../disk/mounting.ts'
 import { serveNeighbours } from '../method/neighbour.ts'
-import { isClearCopy, readDiskKey } from '../state/disk-key.ts'
+import { previousKeysOf } from '../method/wrapping.ts'
+import { isClearCopy, readDiskKey, settleKeyFolder } from '../state/disk-key.ts'
 import { bootFile, hasHeader, readHeader } from '../state/header.ts'
 import { HeldShares, neighbourSharesFile } from '../state/held-shares.ts'
 import { awaitDiskKey } from './await-key.ts'
 import { BootStatus } from './boot-status.ts'
 import { abandonLock, convert, type Opening, openVolumeDirectories } from './open-directories.ts'
+import { rotateDirectories } from './rotate-directories.ts'
 
 export interface BootOptions {
   log: Logger
@@ -45,6 +47,7 @@ export async function boot(directory: DataDirectory, options: BootOptions): Prom
     }
     return abandonLock(root, `${root} is a copy of an encrypted data directory, and the copy is not encrypted`)
   }
+  await settleKeyFolder(root, header.keyId)
   const shares = await HeldShares.open(neighbourSharesFile(root), log)
   await using _neighbours = shares.all.length > 0 ? serveNeighbours((key) => shares.byBootKey(key), log) : undefined
   await using status = new BootStatus(directory, header, log)
@@ -59,13 +62,19 @@ export async function boot(directory: DataDirectory, options: BootOptions): Prom
     stopped ??= options.stopPods()
     return stopped
   }
-  const opening: Opening = { root, key, log, signal, stopPods, wipes: header.wipes, step: (text) => status.step(text) }
-  if (!isOpen(root)) {
-    if (!(await convert(root, opening))) return
-    // The mount covers the socket.
+  const previousKeys = previousKeysOf(header, key)
+  const step = (text: string) => status.step(text)
+  const opening: Opening = { root, key, previousKeys, log, signal, stopPods, wipes: header.wipes, step }
+  // The mount of the data directory covers the socket.
+  const changeMount = async (change: () => void) => {
     await status[Symbol.asyncDispose]()
-    mountEncrypted(root, key)
+    change()
     status.listen()
   }
+  if (!isOpen(root)) {
+    if (!(await convert(root, opening))) return
+    await changeMount(() => mountEncrypted(root, key, previousKeys))
+  }
   await openVolumeDirectories(header.directories, opening)
+  if (header.isRotating) await rotateDirectories(header, opening, changeMount)
 }

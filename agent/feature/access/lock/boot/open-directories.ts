@@ -3,8 +3,10 @@ import { join } from 'node:path'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { realPathOf } from '../../../../cluster/node-record.ts'
 import { dataDirectoryAt, lockNames } from '../../../../framework/data-directory.ts'
+import { addKey } from '../../../../worker/host/fscrypt.ts'
 import {
   discardCopy,
+  discardUnfinishedCopy,
   encryptCopy,
   eraseOriginal,
   isCommitted,
@@ -23,6 +25,8 @@ export interface Opening extends Omit<Progress, 'wipes'> {
   wipes?: boolean
   root: string
   key: Buffer
+  /** See `Header.previousKeys`. */
+  previousKeys?: readonly Buffer[]
   log: Logger
   /** Without it, no conversion begins. */
   stopPods?(): Promise<void>
@@ -36,17 +40,21 @@ export async function abandonLock(root: string, reason: string): Promise<void> {
   await recordOutcome(root, 'failure', reason)
 }
 
-/** Performs or completes a directory's conversion. Returns whether it now has encrypted data to mount. */
-export async function convert(directory: string, opening: Opening): Promise<boolean> {
-  const { root, key, log, signal, stopPods } = opening
-  const progress: Progress = {
-    signal,
+export function progressOf(directory: string, opening: Opening): Progress {
+  return {
+    signal: opening.signal,
     // Only a conversion asks the disk.
     get wipes() {
       return opening.wipes ?? !canDiscard(directory)
     },
     step: (text) => opening.step(`${directory}: ${text}`),
   }
+}
+
+/** Performs or completes a directory's conversion. Returns whether it now has encrypted data to mount. */
+export async function convert(directory: string, opening: Opening): Promise<boolean> {
+  const { root, key, previousKeys = [], log, signal, stopPods } = opening
+  const progress = progressOf(directory, opening)
   if (!isCommitted(directory)) {
     const isRequested = directory === root || existsSync(join(directory, lockNames.partial))
     if (!isRequested || stopPods === undefined) return false
@@ -64,10 +72,12 @@ export async function convert(directory: string, opening: Opening): Promise<bool
   }
   await switchToCopy(directory, progress)
   try {
+    await discardUnfinishedCopy(directory)
+    for (const previous of previousKeys) addKey(directory, previous)
     if (!(await eraseOriginal(directory, progress))) await recordOutcome(root, 'remnants', directory)
   } catch (error) {
     signal.throwIfAborted()
-    const reason = `the unencrypted files of ${directory} stay until the next boot: ${(error as Error).message}`
+    const reason = `the original files of ${directory} stay until the next boot: ${(error as Error).message}`
     log.error(reason)
     await recordOutcome(root, 'failure', reason)
   }
@@ -78,7 +88,8 @@ export async function convert(directory: string, opening: Opening): Promise<bool
 export async function openVolumeDirectories(directories: readonly string[], opening: Opening): Promise<void> {
   for (const directory of directories) {
     try {
-      if (!isOpen(directory) && (await convert(directory, opening))) mountEncrypted(directory, opening.key)
+      if (!isOpen(directory) && (await convert(directory, opening)))
+        mountEncrypted(directory, opening.key, opening.previousKeys)
     } catch (error) {
       // The default directory has no marker file, so its volumes would look empty.
       if (opening.signal.aborted || directory === realPathOf(dataDirectoryAt(opening.root).volumes)) throw error

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import type { Command } from 'commander'
 import {
   declareRecoveryKey,
   type RecoveryFlags,
@@ -20,12 +21,14 @@ import {
   type LockStatus,
   lockStatusCall,
   removeMethodCall,
+  rotateLockCall,
   testLockCall,
 } from '../state/rpc.ts'
 import { awaitRemoteConversion } from './remote-progress.ts'
 import { lockText } from './text.ts'
 
 type ChoiceFlags = RunningNodeFlags & { keyFile?: string }
+type ConversionFlags = RunningNodeFlags & RecoveryFlags & { wipe?: boolean }
 
 /** It makes Linux system calls, so a laptop must not load it. */
 const localProgress = () => import('./progress.ts')
@@ -57,6 +60,27 @@ function show(lock: LockStatus, context: CommandContext): number {
   return 0
 }
 
+function declareConversion(command: Command): void {
+  command.option('--wipe', 'overwrite the free space, which holds deleted files (default: if the disk cannot discard)')
+  command.option('--no-wipe', 'never overwrite the free space')
+  declareRecoveryKey(command)
+}
+
+/** Waits for the conversion, and prints its result. */
+async function follow(flags: RunningNodeFlags, context: CommandContext, advice: string): Promise<number> {
+  const report = (line: string) => context.output === 'text' && context.print(line)
+  report('the trial unlocks succeeded; the encryption continues even if you interrupt this command')
+  const { lock, remnants } = flags.remote
+    ? await awaitRemoteConversion(flags, report)
+    : await (await localProgress()).awaitConversion(flags.dataDir, report)
+  show(lock, context)
+  if (remnants)
+    report(`the disk of ${remnants} cannot discard free blocks, so files that were deleted earlier remain on it`)
+  report(advice)
+  report('Keep no copy of the recovery key on this server: it unlocks the disk.')
+  return 0
+}
+
 const status: Subcommand<RunningNodeFlags> = {
   name: 'status',
   needsNode: true,
@@ -68,7 +92,7 @@ const status: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
+const enable: Subcommand<ChoiceFlags & ConversionFlags> = {
   name: 'enable',
   needsNode: true,
   summary: 'encrypt the data directory and the volumes of this node',
@@ -81,12 +105,7 @@ const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
   },
   declare(command) {
     command.argument('<methods...>', `${methodList}; or manual, which adds no method`).option(...keyFileFlag)
-    command.option(
-      '--wipe',
-      'overwrite the free space, which holds deleted files (default: if the disk cannot discard)',
-    )
-    command.option('--no-wipe', 'never overwrite the free space')
-    declareRecoveryKey(command)
+    declareConversion(command)
   },
   async run(flags, names, context) {
     const choice = choiceOf(
@@ -99,17 +118,25 @@ const enable: Subcommand<ChoiceFlags & RecoveryFlags & { wipe?: boolean }> = {
       recoveryKey: (await readRecoveryKey(flags)).text,
     })
     if (lock.state !== 'encrypting') return show(lock, context)
-    const report = (line: string) => context.output === 'text' && context.print(line)
-    report('the trial unlocks succeeded; the encryption continues even if you interrupt this command')
-    const { lock: converted, remnants } = flags.remote
-      ? await awaitRemoteConversion(flags, report)
-      : await (await localProgress()).awaitConversion(flags.dataDir, report)
-    show(converted, context)
-    if (remnants)
-      report(`the disk of ${remnants} cannot discard free blocks, so files that were deleted earlier remain on it`)
-    report('Free blocks may still hold old keys: run skein keys rotate when all nodes are encrypted.')
-    report('Keep no copy of the recovery key on this server: it unlocks the disk.')
-    return 0
+    return follow(
+      flags,
+      context,
+      'Free blocks may still hold old keys: run skein keys rotate when all nodes are encrypted.',
+    )
+  },
+}
+
+const rotate: Subcommand<ConversionFlags> = {
+  name: 'rotate',
+  needsNode: true,
+  summary: 'encrypt the data of this node again with a new disk key',
+  description:
+    "Afterwards, a removed key file or a replaced recovery key cannot open the disk, even with an earlier copy of .skein-lock. The node's pods are stopped while its data is copied, which needs as much free space as the data. The recovery key and each method are tested first.",
+  examples: { 'skein lock rotate': 'Replace the disk key, and keep the unlock methods.' },
+  declare: declareConversion,
+  async run(flags, _args, context) {
+    await askNode(flags, rotateLockCall, { wipes: flags.wipe, recoveryKey: (await readRecoveryKey(flags)).text })
+    return follow(flags, context, 'The disk key is replaced. Earlier copies of .skein-lock no longer open this disk.')
   },
 }
 
@@ -121,7 +148,14 @@ const add: Subcommand<ChoiceFlags> = {
   declare(command) {
     command.argument('<methods...>', methodList).option(...keyFileFlag)
   },
-  run: async (flags, names, context) => show(await askNode(flags, addMethodsCall, choiceOf(names, flags)), context),
+  async run(flags, names, context) {
+    const lock = await askNode(flags, addMethodsCall, choiceOf(names, flags))
+    if (flags.keyFile)
+      context.log.warn(
+        'if this replaces a key file, run skein lock rotate: the old file still opens this disk with an earlier copy of .skein-lock',
+      )
+    return show(lock, context)
+  },
 }
 
 const remove: Subcommand<RunningNodeFlags> = {
@@ -133,8 +167,13 @@ const remove: Subcommand<RunningNodeFlags> = {
   declare(command) {
     command.argument('<method>', methodList)
   },
-  run: async (flags, [name = ''], context) =>
-    show(await askNode(flags, removeMethodCall, { method: methodOf(name) }), context),
+  async run(flags, [name = ''], context) {
+    const lock = await askNode(flags, removeMethodCall, { method: methodOf(name) })
+    context.log.warn(
+      'with an earlier copy of .skein-lock, the removed method may still open this disk: run skein lock rotate to end that',
+    )
+    return show(lock, context)
+  },
 }
 
 const test: Subcommand<RunningNodeFlags> = {
@@ -173,6 +212,6 @@ const approve: Subcommand<RunningNodeFlags> = {
 
 export const command: CommandGroup = {
   declare: declareDataDirectory,
-  subcommands: [status, enable, add, remove, test, approve],
+  subcommands: [status, enable, add, remove, rotate, test, approve],
   defaultSubcommand: 'status',
 }

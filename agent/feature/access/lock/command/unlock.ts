@@ -11,8 +11,8 @@ import { type CommandContext, CommandError, type CommandModule } from '../../../
 import { isLocked } from '../../../../framework/data-directory.ts'
 import { convert, type Opening, openVolumeDirectories } from '../boot/open-directories.ts'
 import { isOpen, mountEncrypted } from '../disk/mounting.ts'
-import { openRecoverySlot } from '../method/wrapping.ts'
-import { installDiskKey } from '../state/disk-key.ts'
+import { openRecoverySlot, previousKeysOf } from '../method/wrapping.ts'
+import { installDiskKey, settleKeyFolder } from '../state/disk-key.ts'
 import { bootFile, hasHeader, readHeader } from '../state/header.ts'
 import { readVolumeSlot } from '../state/volume-slot.ts'
 
@@ -45,17 +45,20 @@ export const command: CommandModule<RunningNodeFlags & RecoveryFlags> = {
     const key = openRecoverySlot(header.recovery, await readRecoveryKey(flags))
     // A waiting node holds this, and mounts the data itself.
     using exclusive = tryLockDirectory(bootFile(root, ''))
+    const opens = exclusive !== undefined && !isOpen(root)
+    if (opens) await settleKeyFolder(root, header.keyId)
     await installDiskKey(root, key)
-    if (exclusive !== undefined && !isOpen(root)) {
+    if (opens) {
       const opening: Opening = {
         root,
         key,
+        previousKeys: previousKeysOf(header, key),
         wipes: header.wipes,
         log: context.log,
         signal: new AbortController().signal,
         step() {},
       }
-      if (await convert(root, opening)) mountEncrypted(root, key)
+      if (await convert(root, opening)) mountEncrypted(root, key, opening.previousKeys)
       await openVolumeDirectories(header.directories, opening)
     }
     return report(root, wasLocked, context)

@@ -31,6 +31,8 @@ const pathsIn = (directory: string) => ({
   partial: join(directory, lockNames.partial),
   encrypted: join(directory, lockNames.encrypted),
   clear: join(directory, lockNames.clear),
+  /** The data with the previous key. */
+  replaced: join(directory, lockNames.clear, lockNames.encrypted),
 })
 
 /** Whether the encrypted copy has become the valid one. The directory must not be mounted yet. */
@@ -49,34 +51,70 @@ export async function discardCopy(directory: string): Promise<void> {
 
 /** Copies, verifies and commits. If it throws and `isCommitted` is false, the original files are untouched. */
 export async function encryptCopy(directory: string, key: Uint8Array, progress: Progress): Promise<void> {
+  await discardCopy(directory)
+  await writeCopy(directory, directory, key, progress)
+  await switchToCopy(directory, progress)
+}
+
+/**
+ * Copies the encrypted data of an unmounted directory with another key, and commits. `switchToCopy` and `eraseOriginal` do
+ * the rest. `prepare` may change the verified copy.
+ */
+export async function reencryptCopy(
+  directory: string,
+  key: Uint8Array,
+  progress: Progress,
+  prepare: (copy: string) => Promise<void>,
+): Promise<void> {
+  const { partial, encrypted, clear, replaced } = pathsIn(directory)
+  await discardUnfinishedCopy(directory)
+  await writeCopy(encrypted, directory, key, progress)
+  await prepare(partial)
+  // This process has mapped its addons, so they must not be overwritten with the other files.
+  for (const name of processFolders) await removeTree(join(encrypted, name))
+  progress.step('switching to the copy')
+  await rename(encrypted, replaced)
+  await syncDirectory(clear)
+}
+
+/** Removes what `reencryptCopy` wrote, unless it has committed. */
+export async function discardUnfinishedCopy(directory: string): Promise<void> {
+  const { partial, encrypted, clear } = pathsIn(directory)
+  if (!existsSync(encrypted) || !existsSync(partial)) return
+  if (existsSync(clear) && readdirSync(clear).length === 0) await removeTree(clear)
+  await removeTree(partial)
+  syncFileSystem(directory)
+}
+
+async function writeCopy(source: string, directory: string, key: Uint8Array, progress: Progress): Promise<void> {
   const { signal, step, wipes } = progress
   const { partial, clear } = pathsIn(directory)
-  await discardCopy(directory)
   assertUnused(directory)
   await mkdir(partial, { mode: 0o700 })
   encryptDirectory(partial, addKey(directory, key))
   step('copying')
   // Space that the copy reserves without writing it would keep its old content.
   if (!wipes) discardFreeBlocks(directory)
-  await new TreeCopy(directory, partial, { skipped: notCopied, keepsLabels: true }).run({ signal })
+  await new TreeCopy(source, partial, { skipped: notCopied, keepsLabels: true }).run({ signal })
   step('flushing the copy')
   syncFileSystem(directory)
   step('verifying the copy')
-  await verifyCopy(directory, partial, notCopied, progress)
+  await verifyCopy(source, partial, notCopied, progress)
   assertUnused(directory)
   // Created now, so that mounting needs no free space.
   if (existsSync(join(directory, lockNames.boot))) await mkdir(join(partial, lockNames.boot), { mode: 0o700 })
   await mkdir(clear, { mode: 0o700 })
   syncFileSystem(directory)
-  await switchToCopy(directory, progress)
 }
 
 /** The first rename commits. Completes an interrupted switch, and does nothing after a complete one. */
 export async function switchToCopy(directory: string, { step }: Progress): Promise<void> {
-  const { partial, encrypted, clear } = pathsIn(directory)
+  const { partial, encrypted, clear, replaced } = pathsIn(directory)
   if (existsSync(encrypted)) return
   if (!existsSync(partial)) throw new Error(`${partial} is missing: move the files in ${clear} back to ${directory}`)
-  const names = readdirSync(directory).filter((name) => !notCopied.includes(name) && name !== recordName)
+  // In a rotation, the files beside the encrypted data were not copied.
+  const originals = existsSync(replaced) ? [] : readdirSync(directory)
+  const names = originals.filter((name) => !notCopied.includes(name) && name !== recordName)
   for (const name of names.sort((a, b) => Number(anchors.includes(b)) - Number(anchors.includes(a)))) {
     step('switching to the copy')
     // An older release that was started in between may have created the name again.
@@ -94,7 +132,7 @@ export async function eraseOriginal(directory: string, progress: Progress): Prom
   const { encrypted, clear } = pathsIn(directory)
   if (!existsSync(clear) || !existsSync(encrypted)) return true
   const { signal, step, wipes } = progress
-  step('erasing the unencrypted files')
+  step('erasing the original files')
   // With a file in place of this folder, no release can store the keys of a new cluster.
   const guard = join(directory, 'identity')
   if (existsSync(join(directory, lockNames.boot)) && !existsSync(guard)) await writeFile(guard, '', { mode: 0o400 })

@@ -26,8 +26,8 @@ async function overwrite(path: Buffer, zeros: Buffer, signal: AbortSignal): Prom
   // Only the last name is overwritten, because another name may be outside the directory.
   if (stats.nlink > 1) return unlink(path)
   await using file = await open(path, 'r+').catch((error) => {
-    // A program that is running cannot be written.
-    if (error.code !== 'ETXTBSY') throw error
+    // A program that is running cannot be written, and neither can a file whose key is gone.
+    if (error.code !== 'ETXTBSY' && error.code !== 'ENOKEY') throw error
     return undefined
   })
   if (file === undefined) return

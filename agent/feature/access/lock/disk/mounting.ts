@@ -9,9 +9,9 @@ import { mount, mountFlags, mountsBelow, oPath, unmount } from '../../../../work
 export const isOpen = (directory: string): boolean =>
   isMountPoint(directory) && encryptionOf(directory).keyId !== undefined
 
-export function mountEncrypted(directory: string, key: Uint8Array): void {
+export function mountEncrypted(directory: string, key: Uint8Array, previousKeys: readonly Uint8Array[] = []): void {
   const encrypted = join(directory, lockNames.encrypted)
-  if (addKey(directory, key) !== encryptionOf(encrypted).keyId)
+  if (![key, ...previousKeys].some((one) => addKey(directory, one) === encryptionOf(encrypted).keyId))
     throw new Error(`${encrypted} is not encrypted with the key of this node`)
   // A disk that was mounted inside at boot would be hidden, and its volumes would look empty.
   const mounts = mountsBelow([directory]).filter((path, _, all) => !all.some((other) => path.startsWith(`${other}/`)))

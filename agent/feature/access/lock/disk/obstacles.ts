@@ -1,6 +1,8 @@
 /** Reasons why a directory cannot be encrypted. All paths are resolved. */
 
 import { existsSync, readdirSync, readFileSync, readlinkSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { lockNames } from '../../../../framework/data-directory.ts'
 import { encryptionOf } from '../../../../worker/host/fscrypt.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
@@ -43,7 +45,7 @@ export const mountedReason = (path: string): string =>
 
 /** Throws if anything could still write to the original files, because those writes would be lost. */
 export function assertUnused(directory: string): void {
-  const [mounted] = mountsBelow([directory])
+  const [mounted] = mountsBelow([directory]).filter((path) => path !== join(directory, lockNames.boot))
   if (mounted !== undefined) throw new Error(mountedReason(mounted))
   const isInside = (path = '') => path.startsWith(`${directory}/`)
   for (const device of ifPresent(() => readdirSync('/sys/block')) ?? []) {

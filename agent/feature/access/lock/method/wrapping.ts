@@ -32,6 +32,9 @@ export function unwrap(secret: Uint8Array, wrapped: string): Buffer | undefined 
   }
 }
 
+export const previousKeysOf = ({ previousKeys = [] }: Header, diskKey: Buffer): Buffer[] =>
+  previousKeys.flatMap((wrapped) => unwrap(diskKey, wrapped) ?? [])
+
 export function recoverySlot(publicKey: string, keyNumber: number, diskKey: Buffer): Header['recovery'] {
   return { publicKey, keyNumber, wrapped: Buffer.from(encryptFor(publicKey, diskKey)).toString('base64') }
 }

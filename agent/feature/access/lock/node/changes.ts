@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPrivateDirectory } from '../../../../../mesh/identity/private-file.ts'
-import { parseRecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
+import { parseRecoveryKey, type RecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
 import { lockNames } from '../../../../framework/data-directory.ts'
 import { removeTree } from '../disk/erase.ts'
 import { fileSystemObstacle, mountedReason, spaceObstacle } from '../disk/obstacles.ts'
@@ -12,9 +12,9 @@ import { prepareKeyFile } from '../method/key-file.ts'
 import { openRecoverySlot, recoverySlot } from '../method/wrapping.ts'
 import { type Method, methods, unlockerText } from '../shared/summary.ts'
 import { createDiskKey, installDiskKey, keyFolder } from '../state/disk-key.ts'
-import { bootFile, type Header } from '../state/header.ts'
+import { bootFile, type Header, type Slot } from '../state/header.ts'
 import { mountedFolders, uncoveredPlaces } from './coverage.ts'
-import { candidatesFor, enrol, idOf, noHolderReason } from './enrolment.ts'
+import { type Candidate, candidatesFor, enrol, idOf, noHolderReason } from './enrolment.ts'
 import type { LockContext } from './needs.ts'
 import { currentRecoveryKey } from './recovery-key.ts'
 
@@ -26,15 +26,22 @@ export interface Choice {
 export const convertibleDirectories = (root: string): string[] =>
   uncoveredPlaces(root).flatMap(({ path, obstacle }) => (obstacle === undefined ? [path] : []))
 
-/** A new disk key, and a header whose recovery slot has passed a trial. The header is not written yet. */
-export async function createLock(
-  context: LockContext,
-  recoveryText: string,
-): Promise<{ header: Header; diskKey: Buffer }> {
-  const { root, assignment, mesh } = context
+export interface KeyedHeader {
+  header: Header
+  diskKey: Buffer
+}
+
+export async function createLock(context: LockContext, recoveryText: string): Promise<KeyedHeader> {
+  const { root } = context
   const recoveryKey = parseRecoveryKey(recoveryText)
   const obstacle = fileSystemObstacle(root) ?? mountedFolders(root).map(mountedReason)[0] ?? (await spaceObstacle(root))
   if (obstacle !== undefined) throw new Error(obstacle)
+  return createKey(context, recoveryKey, keyFolder(root))
+}
+
+/** A new disk key in `folder`, and a header whose recovery slot has passed a trial. The header is not written yet. */
+export async function createKey(context: LockContext, recoveryKey: RecoveryKey, folder: string): Promise<KeyedHeader> {
+  const { root, assignment, mesh } = context
   const current = await currentRecoveryKey(context)
   if (current === undefined)
     throw new Error('no full peer confirms the recovery key: try again when this node is connected')
@@ -45,8 +52,8 @@ export async function createLock(
   const diskKey = createDiskKey()
   const recovery = recoverySlot(current.publicKey, current.keyNumber, diskKey)
   await createPrivateDirectory(bootFile(root, ''))
-  await removeTree(keyFolder(root))
-  const keyId = await installDiskKey(root, openRecoverySlot(recovery, recoveryKey))
+  await removeTree(folder)
+  const keyId = await installDiskKey(root, openRecoverySlot(recovery, recoveryKey), folder)
   syncFileSystem(root)
   const names = { node: assignment.nodeName, cluster: assignment.clusterName, nodeKey: mesh.links.self }
   const bootSeed = randomBytes(32).toString('hex')
@@ -74,14 +81,23 @@ export async function withMethods(
       await prepareKeyFile(choice.keyFile!, [root, ...header.directories, ...convertibleDirectories(root)])
     const candidates = candidatesFor(context, method, header.slots, choice.keyFile)
     if (candidates.length === 0) throw new Error(`${noHolderReason(method)}: choose another method than ${method}`)
-    const results = await Promise.allSettled(candidates.map((one) => enrol(context, reusable, diskKey, one)))
-    const failures = results.flatMap((result, index) =>
-      result.status === 'rejected' ? [`${unlockerText(candidates[index]!)}: ${result.reason.message}`] : [],
-    )
-    if (failures.length === results.length) throw new Error(`the trial unlock failed: ${failures.join('; ')}`)
-    for (const result of results) if (result.status === 'fulfilled') slots.set(idOf(result.value), result.value)
+    for (const slot of await enrolAny(context, { header: reusable, diskKey }, candidates)) slots.set(idOf(slot), slot)
   }
   return { ...header, methods: [...new Set([...header.methods, ...chosen])], slots: [...slots.values()] }
+}
+
+/** Returns the slots that pass their trial. Throws if there is none. */
+export async function enrolAny(
+  context: LockContext,
+  { header, diskKey }: KeyedHeader,
+  candidates: readonly Candidate[],
+): Promise<Slot[]> {
+  const results = await Promise.allSettled(candidates.map((one) => enrol(context, header, diskKey, one)))
+  const failures = results.flatMap((result, index) =>
+    result.status === 'rejected' ? [`${unlockerText(candidates[index]!)}: ${result.reason.message}`] : [],
+  )
+  if (failures.length === results.length) throw new Error(`the trial unlock failed: ${failures.join('; ')}`)
+  return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
 }
 
 /** Marks directories of volumes for conversion at the next start. */

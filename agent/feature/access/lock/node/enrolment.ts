@@ -68,6 +68,10 @@ export function candidatesFor(
     }))
 }
 
+/** Derived, so that a repeated or interrupted deposit never invalidates a slot. */
+export const shareOf = ({ bootSeed }: Header, diskKey: Buffer, candidate: Candidate): Buffer =>
+  derive(diskKey, `share ${bootSeed} ${idOf(candidate)}`)
+
 /** Returns the candidate's slot after a successful trial unlock. Rejects with the reason. */
 export async function enrol(
   context: LockContext,
@@ -91,8 +95,7 @@ export async function enrol(
     // A change of the Secure Boot state, or a new TPM, invalidates the slot.
     return present === undefined ? reseal() : tried(present).catch(reseal)
   }
-  // Derived, so that a repeated or interrupted deposit never invalidates a slot.
-  const share = derive(diskKey, `share ${header.bootSeed} ${idOf(candidate)}`)
+  const share = shareOf(header, diskKey, candidate)
   const signature = sign(depositText(mesh.links.self), keys.secretKey).toString('hex')
   const held = { bootKey: keys.publicKey.toString('hex'), share: share.toString('hex'), signature }
   await depositCall.ask(mesh.tunnels, holder!, { method, held }).catch((error) => {

@@ -2,12 +2,13 @@ import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { recoverySlot } from '../method/wrapping.ts'
-import { type Header, writeHeader } from '../state/header.ts'
+import { type Header, readHeader, writeHeader } from '../state/header.ts'
 import type { LockStatus } from '../state/rpc.ts'
 import { writeVolumeSlots } from '../state/volume-slot.ts'
 import { type Candidate, candidatesFor, enrol, idOf, noHolderReason } from './enrolment.ts'
 import type { LockContext } from './needs.ts'
 import { currentRecoveryKey } from './recovery-key.ts'
+import { prepareRotation } from './rotation.ts'
 
 const trialEveryMs = 24 * 3600_000
 const retries = { firstMs: 2000, maxMs: 3600_000 }
@@ -35,7 +36,7 @@ export class OwnLock {
   constructor(
     private readonly context: LockContext,
     public header: Header,
-    readonly diskKey: Buffer,
+    public diskKey: Buffer,
     private readonly changed: () => void,
   ) {}
 
@@ -65,6 +66,23 @@ export class OwnLock {
     this.reconciler.wake()
   }
 
+  /** Replaces the disk key in the header. The next start copies the data. */
+  async rotate(recoveryText: string, wipes?: boolean): Promise<void> {
+    const { context } = this
+    const rotation = this.#changing.run(async () => {
+      // Also after a failure, because holders then need the present shares again.
+      this.#trials.clear()
+      const { header, diskKey } = await prepareRotation(context, this, recoveryText, wipes, (next) => this.#store(next))
+      await writeHeader(context.root, header).catch(async (error) => {
+        // The first copy commits. The next start writes the second.
+        if ((await readHeader(context.root)).keyId !== header.keyId) throw error
+      })
+      this.header = header
+      this.diskKey = diskKey
+    })
+    await rotation.finally(() => this.reconciler.wake())
+  }
+
   recoveryKeyChanged(): void {
     this.#recoveryDueMs = 0
     this.reconciler.wake()
@@ -80,7 +98,9 @@ export class OwnLock {
     this.reconciler.wakeAfter(nextMs)
   }
 
-  async #store(header: Header): Promise<void> {
+  async #store({ interimSlots = [], ...rest }: Header): Promise<void> {
+    const needed = interimSlots.filter((one) => rest.slots.some((slot) => idOf(slot) === idOf(one)))
+    const header = needed.length > 0 ? { ...rest, interimSlots: needed } : rest
     await writeHeader(this.context.root, header)
     this.header = header
     this.changed()
@@ -94,10 +114,11 @@ export class OwnLock {
     const candidates = this.header.methods.flatMap((method) => candidatesFor(context, method, kept))
     for (const id of this.#trials.keys()) if (!candidates.some((one) => idOf(one) === id)) this.#trials.delete(id)
     // A slot whose trial fails is kept: it may work again at the next boot.
-    for (const slot of await Promise.all(candidates.map((one) => this.#tryIfDue(one))))
-      if (slot) slots.set(idOf(slot), slot)
+    const passed = (await Promise.all(candidates.map((one) => this.#tryIfDue(one)))).flatMap((slot) => slot ?? [])
+    for (const slot of passed) slots.set(idOf(slot), slot)
+    const interimSlots = this.header.interimSlots?.filter((one) => !passed.some((slot) => idOf(slot) === idOf(one)))
     const { nodeName: node, clusterName: cluster } = context.assignment
-    await this.#store({ ...this.header, node, cluster, slots: [...slots.values()] }).catch((error) => {
+    await this.#store({ ...this.header, node, cluster, slots: [...slots.values()], interimSlots }).catch((error) => {
       this.#trials.clear()
       throw error
     })

@@ -6,7 +6,7 @@ import { isOnTrial, RestartRequested } from '../../../operations/upgrade/index.t
 import { openVolumeDirectories } from '../boot/open-directories.ts'
 import { isOpen } from '../disk/mounting.ts'
 import { assertQuickWipe } from '../disk/obstacles.ts'
-import { openRecoverySlot } from '../method/wrapping.ts'
+import { openRecoverySlot, previousKeysOf } from '../method/wrapping.ts'
 import { lockAnnotation } from '../shared/summary.ts'
 import { readDiskKey } from '../state/disk-key.ts'
 import { type Header, hasHeader, readHeader, removeHeader, writeHeader } from '../state/header.ts'
@@ -22,6 +22,10 @@ import { OwnLock } from './own-lock.ts'
 const restartDelayMs = 200
 const lateDiskMs = 5000
 
+function assertNoTrial(): void {
+  if (isOnTrial) throw new Error('this node is being upgraded or trying new settings: try again afterwards')
+}
+
 /** This node's own encryption. It is loaded only on an encrypted node, or when an administrator asks for it. */
 export class Owner {
   lock: OwnLock | undefined
@@ -36,6 +40,7 @@ export class Owner {
     if (!hasHeader(root)) return this
     const header = await readHeader(root)
     const key = (await readDiskKey(root, header.keyId))!
+    const previousKeys = previousKeysOf(header, key)
     const failed = ({ message }: Error) => log.debug('the lock is not up to date', { error: message })
     const publisher = new Reconciler({
       reconcile: () => this.#publish(),
@@ -45,7 +50,7 @@ export class Owner {
     const lateDisks = new Reconciler({
       async reconcile() {
         const missing = header.directories.filter((path) => !isOpen(path))
-        await openVolumeDirectories(missing, { root, key, log, signal, wipes: false, step() {} })
+        await openVolumeDirectories(missing, { root, key, previousKeys, log, signal, wipes: false, step() {} })
         // The disk's copy of the recovery slot may be outdated.
         if (missing.some(isOpen)) reconciler.wake()
         return header.directories.every((path) => isOpen(path) || isMarked(path)) ? undefined : lateDiskMs
@@ -89,7 +94,7 @@ export class Owner {
   async enable(choice: Choice, recoveryKey: string, wipes?: boolean): Promise<void> {
     const { context, lock } = this
     if (this.#isRestarting) return
-    if (isOnTrial) throw new Error('this node is being upgraded or trying new settings: try again afterwards')
+    assertNoTrial()
     const directories = convertibleDirectories(context.root)
     if (lock?.header.methods.length && choice.methods.length === 0 && directories.length === 0) {
       throw new Error(
@@ -114,8 +119,19 @@ export class Owner {
       await lock.change((header) => completed(header, lock.diskKey))
       if (directories.length === 0) return
     }
+    this.#restart()
+  }
+
+  async rotate(recoveryKey: string, wipes?: boolean): Promise<void> {
+    if (this.#isRestarting) throw new Error('this node is restarting to encrypt its data: try again afterwards')
+    assertNoTrial()
+    await this.required().rotate(recoveryKey, wipes)
+    this.#restart()
+  }
+
+  #restart(): void {
     this.#isRestarting = true
-    setTimeout(() => context.ended(new RestartRequested()), restartDelayMs)
+    setTimeout(() => this.context.ended(new RestartRequested()), restartDelayMs)
   }
 
   add(choice: Choice): Promise<void> {

@@ -16,6 +16,7 @@ import {
   type LockStatus,
   lockStatusCall,
   removeMethodCall,
+  rotateLockCall,
   testLockCall,
 } from '../state/rpc.ts'
 import { dataNotEncrypted, encryptionFailed, unlockMethodFails, unlockOnlyByTpm } from '../state/warnings.ts'
@@ -54,6 +55,7 @@ export async function start(needs: Needs): Promise<Started> {
       handle(enableLockCall, ({ recoveryKey, wipes, ...choice }) =>
         act((own) => own.enable(choice, recoveryKey, wipes)),
       ),
+      handle(rotateLockCall, ({ recoveryKey, wipes }) => act((own) => own.rotate(recoveryKey, wipes))),
       handle(lockStatusCall, () => {
         const lock: LockStatus = owner?.status ?? { state: 'unencrypted', unlockers: [] }
         return { lock, failure, remnants: readOutcome(root, 'remnants') }

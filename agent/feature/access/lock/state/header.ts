@@ -17,6 +17,11 @@ export interface Slot extends Unlocker {
   route?: Route
 }
 
+/** Opens the present disk key with the share that a holder gets for the next key, because a holder keeps only one share. */
+export interface InterimSlot extends Slot {
+  bootSeed: string
+}
+
 export interface Route extends PeerAddresses {
   rendezvous: readonly string[]
   usesPublicDht: boolean
@@ -43,6 +48,12 @@ export interface Header {
   directories: string[]
   /** Whether a conversion overwrites the free space. By default it does so on disks that cannot discard. */
   wipes?: boolean
+  /** From a rotation that has not replaced this header. Each stays until its holder has the present share again. */
+  interimSlots?: InterimSlot[]
+  /** Earlier disk keys, wrapped with the present key. They stay as long as a directory may need one. */
+  previousKeys?: string[]
+  /** The next start copies every directory that has an earlier key. */
+  isRotating?: boolean
 }
 
 export const bootFile = (root: string, name: string): string => join(root, lockNames.boot, name)

@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises'
 import { writePrivateFile } from '../../../../../mesh/identity/private-file.ts'
 
 /**
- * Replaces a file atomically, and then overwrites its previous content. The disk key never changes, so a removed slot or share
- * that stayed in a free block would still unlock the disk.
+ * Replaces a file atomically, and then overwrites its previous content. A removed slot or share that stayed in a free
+ * block would still unlock the disk.
  */
 export async function replaceAndErase(path: string, text: string): Promise<void> {
   // A missing or damaged file must still be replaced.

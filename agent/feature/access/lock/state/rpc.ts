@@ -36,6 +36,11 @@ export const enableLockCall = adminCall('lock-enable', {
 })
   .logs('methods')
   .returns<LockStatus>()
+/** The node restarts after its response. */
+export const rotateLockCall = adminCall('lock-rotate', {
+  recoveryKey: field.string,
+  wipes: field.optional(field.boolean),
+}).returns<LockStatus>()
 export const addMethodsCall = adminCall('lock-add', choice).logs('methods').returns<LockStatus>()
 export const removeMethodCall = adminCall('lock-remove', { method: field.string }).logs('method').returns<LockStatus>()
 export const testLockCall = adminCall('lock-test').withoutHistory().returns<LockStatus>()

@@ -15,13 +15,16 @@ const attribute = 'trusted.skein.recovery-slot'
 
 /** Skips directories that are not unlocked, or that hold the disk of another node. */
 export async function writeVolumeSlots({ directories, keyId, recovery }: Header): Promise<void> {
+  for (const directory of directories)
+    if (isOpen(directory) && encryptionOf(directory).keyId === keyId) await writeVolumeSlot(directory, recovery)
+}
+
+export async function writeVolumeSlot(encrypted: string, recovery: Header['recovery']): Promise<void> {
   const value = Buffer.from(JSON.stringify(recovery))
-  for (const directory of directories.filter((path) => isOpen(path) && encryptionOf(path).keyId === keyId)) {
-    const attributes = readAttributes(Buffer.from(directory), true)
-    if (attributes.get(attribute)?.equals(value)) continue
-    writeAttributes(Buffer.from(directory), attributes.set(attribute, value))
-    await syncDirectory(directory)
-  }
+  const attributes = readAttributes(Buffer.from(encrypted), true)
+  if (attributes.get(attribute)?.equals(value)) return
+  writeAttributes(Buffer.from(encrypted), attributes.set(attribute, value))
+  await syncDirectory(encrypted)
 }
 
 /** Undefined unless this is an encrypted directory of volumes. */

@@ -64,8 +64,8 @@ export const encryptionFailed = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: [],
-    summary: 'The last skein lock enable did not complete. No data was lost.',
-    remedy: 'Fix the cause and run skein lock enable again.',
+    summary: 'The last skein lock enable or skein lock rotate did not complete. No data was lost.',
+    remedy: 'Fix the cause and run skein lock enable again, or skein lock rotate.',
   },
   (reason: string) => ({ text: reason }),
 )

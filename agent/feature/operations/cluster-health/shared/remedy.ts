@@ -23,7 +23,7 @@ export const commandsByNeed: Record<Need, string[]> = {
     skein images add, skein images list, skein images remove,
     skein keys admit,
     skein keys retire, skein keys rotate, skein lock add, skein lock approve, skein lock enable, skein lock test,
-    skein log, skein manifests apply, skein monitoring, skein network check,
+    skein lock rotate, skein log, skein manifests apply, skein monitoring, skein network check,
     skein node admit, skein node remove, skein node set,
     skein node settings, skein notify add, skein protect, skein recover, skein site lost, skein site rename,
     skein site takeover, skein storage-format switch, skein support-bundle, skein time correct, skein undo,
@@ -38,7 +38,7 @@ export const commandsByNeed: Record<Need, string[]> = {
 export const nodeCommands = list(`skein backup check, skein backup take, skein dashboard, skein images add,
   skein images list, skein lock add, skein lock enable, skein lock test, skein manifests apply, skein network --traffic,
   skein network check, skein node restart, skein oidc status, skein site takeover, skein status,
-  skein volumes manifest`)
+  skein lock rotate, skein volumes manifest`)
 
 const needs = new Map(
   Object.entries(commandsByNeed).flatMap(([need, commands]) => commands.map((command) => [command, need as Need])),
