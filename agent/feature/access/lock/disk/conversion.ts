@@ -141,5 +141,6 @@ export async function eraseOriginal(directory: string, progress: Progress): Prom
   if (wipes) await wipeFreeSpace(clear, signal, (gigabytes) => step(`clearing free space: ${gigabytes} GiB done`))
   const isCleared = wipes || discardFreeBlocks(directory)
   await removeTree(clear)
+  await syncDirectory(directory)
   return isCleared
 }
