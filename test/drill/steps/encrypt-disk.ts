@@ -8,7 +8,7 @@ import type { World } from '../world/world.ts'
 export const encryptCommand = (world: World, { server }: Machine): string =>
   `skein lock enable file --key-file ${server.directory}/stick/key --no-wipe ${world.recoveryKeyFlag}`
 
-/** A server's data is encrypted. The power may fail meanwhile. */
+/** A server's data is encrypted, and sometimes gets a new disk key. The power may fail meanwhile. */
 export const step: Step = {
   needs: 'namespace-hosts',
   async run(world, { random, command }) {
@@ -22,6 +22,8 @@ export const step: Step = {
         machine.usbStick ??= await SmallDisk.mount(stick, 8)
         await machine.faults.during('agent', async () => void (await command(encryptCommand(world, machine), machine)))
         if (random.chance(0.5)) return
+        const rotate = `skein lock rotate --no-wipe ${world.recoveryKeyFlag}`
+        await machine.faults.during('agent', async () => void (await command(rotate, machine)))
         await machine.powerOff()
         await machine.boot()
       },
