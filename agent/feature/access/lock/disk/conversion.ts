@@ -52,7 +52,7 @@ export async function discardCopy(directory: string): Promise<void> {
 /** Copies, verifies and commits. If it throws and `isCommitted` is false, the original files are untouched. */
 export async function encryptCopy(directory: string, key: Uint8Array, progress: Progress): Promise<void> {
   await discardCopy(directory)
-  await writeCopy(directory, directory, key, progress)
+  await createCopy(directory, directory, key, progress)
   await switchToCopy(directory, progress)
 }
 
@@ -68,7 +68,7 @@ export async function reencryptCopy(
 ): Promise<void> {
   const { partial, encrypted, clear, replaced } = pathsIn(directory)
   await discardUnfinishedCopy(directory)
-  await writeCopy(encrypted, directory, key, progress)
+  await createCopy(encrypted, directory, key, progress)
   await prepare(partial)
   // This process has mapped its addons, so they must not be overwritten with the other files.
   for (const name of processFolders) await removeTree(join(encrypted, name))
@@ -86,7 +86,7 @@ export async function discardUnfinishedCopy(directory: string): Promise<void> {
   syncFileSystem(directory)
 }
 
-async function writeCopy(source: string, directory: string, key: Uint8Array, progress: Progress): Promise<void> {
+async function createCopy(source: string, directory: string, key: Uint8Array, progress: Progress): Promise<void> {
   const { signal, step, wipes } = progress
   const { partial, clear } = pathsIn(directory)
   assertUnused(directory)
