@@ -38,13 +38,15 @@ export interface LocalVolume {
   /** Empty for a replicated volume. */
   path: string
   /** `holders` includes the primary. */
-  replicated?: { holders: string[]; isPopulated: boolean }
+  replicated?: { holders: string[]; isPopulated: boolean; epoch?: number }
   /** The backup from which a replicated volume was filled. */
   source?: { repository: string; id?: string }
   createdMs: number
   lastBackupMs?: number
   /** Release 0.3.0 does not update it. */
   lastBackup?: BackupRecord
+  /** The last backup was made without quorum, and only this node knows of it. */
+  isUnrecorded?: boolean
   restoredAsOf?: string
   restoredAgainAt?: string
   isInconsistent: boolean
@@ -93,12 +95,10 @@ export function localVolumes(
       node,
       repository: `${claim}/${name}`,
       path: local?.path ?? '',
-      replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true },
+      replicated: state && { holders: holdersOf(state), isPopulated: state.populated === true, epoch: state.epoch },
       source: source?.kind === 'backup' ? { repository: source.volume, id: source.backup } : undefined,
       createdMs: Date.parse(creationTimestamp ?? ''),
-      lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
-      lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
-      isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
+      ...backupFactsOf(annotations),
       restoredAsOf: annotations[restoredAnnotation],
       restoredAgainAt: annotations[restoredAgainAnnotation],
       holder: annotations[holderAnnotation],
@@ -117,6 +117,17 @@ function isDuplicate(record: PersistentVolume, volumes: readonly PersistentVolum
       ? other.status?.phase !== 'Released'
       : sharedVolumeOf(other) === shared && other.metadata!.name! < record.metadata!.name!,
   )
+}
+
+/** What a PV's annotations say about its last backup. */
+export function backupFactsOf(
+  annotations: Record<string, string | undefined> = {},
+): Pick<LocalVolume, 'lastBackupMs' | 'lastBackup' | 'isInconsistent'> {
+  return {
+    lastBackupMs: Date.parse(annotations[lastBackupAnnotation] ?? '') || undefined,
+    lastBackup: recordOf(annotations[lastBackupIdAnnotation]),
+    isInconsistent: annotations[consistencyAnnotation] === 'inconsistent',
+  }
 }
 
 function recordOf(annotation = ''): BackupRecord | undefined {

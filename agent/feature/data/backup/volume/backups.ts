@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { namespaces, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import { activeKeyId } from '../../../../../mesh/identity/keys/key-sets.ts'
 import {
   byDefaultAnnotation,
@@ -17,7 +17,7 @@ import { Jobs } from './job/jobs.ts'
 import { backupsPerNode } from './job/turns.ts'
 import { nextLineage, uidLength } from './model/ancestry.ts'
 import { type Findings, type Lineage, type ReportProgress, splitKeyId, withKeyId } from './model/backup.ts'
-import { missingLast } from './model/choice.ts'
+import { isOfPresentWriter, missingLast } from './model/choice.ts'
 import type { Outcome } from './model/rpc.ts'
 import { nodeFacts } from './node-facts.ts'
 import { tagsOf } from './restic/snapshots.ts'
@@ -32,13 +32,29 @@ interface Round {
   order: CaptureJob['order']
   /** The key of the volume's node. */
   holder: string | undefined
+  /** Without quorum, a round only adds to the repositories, and its record waits. */
+  isUnconfirmed: boolean
+}
+
+type Result = Outcome & { lineage?: Lineage; epoch?: number }
+
+/** The volume's backups without quorum, newest first. After a restart of the agent, only the destinations know of them. */
+function unconfirmedAmong({ backups }: Findings, volume: LocalVolume): Result[] {
+  return backups
+    .filter((one) => one.origin?.isUnconfirmed && !one.isByTenant && !one.damage && isOfPresentWriter(one, volume))
+    .map(({ destination, time, consistency, sizeBytes, lineage }) => ({
+      claim: volume.claim,
+      destination,
+      backup: { time, consistency, sizeBytes },
+      lineage,
+    }))
 }
 
 /** Backs up the volumes of this node and of edge nodes to all destinations. */
 export class Backups {
   readonly jobs = new Jobs(60_000, backupsPerNode)
   /** The last outcome in each destination, by the name of the PV. A retry skips the destinations that are up to date. */
-  readonly outcomes = new Map<string, (Outcome & { lineage?: Lineage })[]>()
+  readonly outcomes = new Map<string, Result[]>()
   /** The results of `findMissing`, by the name of the PV. Each applies until the PV records another backup. */
   readonly missing = new Map<string, { lastBackupMs: number; reason: string }>()
   /** The namespaces whose users wait for a backup. */
@@ -71,18 +87,23 @@ export class Backups {
         throw new Error(unreadable(volume))
       }
       const round = await this.#begin(volume, sinceMs === Number.POSITIVE_INFINITY, isByTenant)
-      const outcomes: (Outcome & { lineage?: Lineage })[] = []
+      const outcomes: Result[] = []
+      const epoch = volume.replicated?.epoch
+      const known = [
+        ...(this.outcomes.get(name) ?? []).filter((outcome) => outcome.epoch === epoch),
+        ...unconfirmedAmong(round.found, volume),
+      ]
       for (const [destination, routes] of await stores.all()) {
         signal.throwIfAborted()
-        const earlier = this.outcomes
-          .get(name)
-          ?.find((outcome) => outcome.destination === destination && isCurrent(outcome))
-        outcomes.push(earlier ?? { ...(await this.#backUpTo(routes, volume, round, progress)), lineage: round.lineage })
+        const earlier = known.find((outcome) => outcome.destination === destination && isCurrent(outcome))
+        outcomes.push(
+          earlier ?? { ...(await this.#backUpTo(routes, volume, round, progress)), lineage: round.lineage, epoch },
+        )
       }
       if (outcomes.length === 0) throw new Error(noDestination)
       if (!isByTenant) this.outcomes.set(name, outcomes)
       await this.#record(volume, round, outcomes)
-      return outcomes.map(({ lineage: _, ...outcome }) => outcome)
+      return outcomes.map(({ lineage: _, epoch: _epoch, ...outcome }) => outcome)
     })
     // An automatic retry would be the cluster's own backup, and replace an older one.
     if (isByTenant) return result
@@ -106,22 +127,38 @@ export class Backups {
   }
 
   async #begin(volume: LocalVolume, isRequested: boolean, isByTenant: boolean): Promise<Round> {
-    const { stores, clock, client } = this.#context
+    const { stores, clock, client, records } = this.#context
     const found = await stores.find(volume.claim)
+    const isHere = await records.confirm(volume).then(Boolean, () => 'unknown' as const)
+    if (!isHere) throw new Error('the volume was deleted, or has moved to another node')
+    const isUnconfirmed = isHere === 'unknown'
     const lineage = nextLineage(found, volume.lastBackup, randomBytes(uidLength / 2).toString('hex'), clock.nowMs())
     const node = (await nodeFacts(this.#context)).find(({ name }) => name === volume.node)
     const { metadata } = await client.resource(namespaces).get(volume.namespace, { resourceVersion: '0' })
-    const origin = { node: volume.node, site: node?.site, namespaceUid: metadata?.uid }
+    const origin = {
+      node: volume.node,
+      site: node?.site,
+      namespaceUid: metadata?.uid,
+      epoch: volume.replicated?.epoch,
+      ...(isUnconfirmed && { isUnconfirmed }),
+    }
     const own = found.backups.filter(({ repository }) => splitKeyId(repository).volume === volume.repository)
     const stored = Math.max(0, ...own.map((backup) => backup.lineage?.generation ?? 0))
     const order = { stored, next: lineage.generation, request: isRequested ? lineage.uid : undefined }
-    return { found, lineage, order, tags: tagsOf(volume, lineage, origin, isByTenant), holder: node?.key }
+    return {
+      found,
+      lineage,
+      order,
+      tags: tagsOf(volume, lineage, origin, isByTenant),
+      holder: node?.key,
+      isUnconfirmed,
+    }
   }
 
   async #backUpTo(
     routes: BackupStore[],
     volume: LocalVolume,
-    { found, tags, order }: Round,
+    { found, tags, order, isUnconfirmed }: Round,
     progress: ReportProgress,
   ): Promise<Outcome> {
     const { claim, name, namespace, claimName, path, node, isBindMount } = volume
@@ -143,10 +180,11 @@ export class Backups {
       }
       const files = withRetries(store.files(repository))
       const { backup, problem } = volume.replicated
-        ? await captureSnapshot(this.#context, job, files, progress)
+        ? await captureSnapshot(this.#context, { ...job, isUnconfirmed }, files, progress)
         : await disks.of(node).capture(job, { files, progress, signal })
       const { time: _, ...facts } = backup
       this.#context.log.info('volume backed up', { ...place, ...facts })
+      if (isUnconfirmed) return { ...place, backup, problem }
       progress('removing old backups')
       const later = await store.maintain(repository).then(
         () => undefined,
@@ -159,12 +197,8 @@ export class Backups {
   }
 
   /** Records the earliest time of the round, so that each of its destinations has a backup at least that new. */
-  async #record(
-    { name, object, isOnByDefault }: LocalVolume,
-    { holder }: Round,
-    outcomes: (Outcome & { lineage?: Lineage })[],
-  ): Promise<void> {
-    const { client } = this.#context
+  async #record(volume: LocalVolume, { holder, isUnconfirmed }: Round, outcomes: Result[]): Promise<void> {
+    const { records } = this.#context
     const backups = outcomes.flatMap(({ backup }) => backup ?? [])
     if (backups.length === 0) return
     const worst = backups.find(({ consistency }) => consistency === 'inconsistent') ?? backups[0]!
@@ -176,13 +210,11 @@ export class Backups {
       [lastBackupAnnotation]: backups.map(({ time }) => time).sort()[0],
       [consistencyAnnotation]: worst.consistency,
       [holderAnnotation]: holder,
-      ...(isOnByDefault && { [byDefaultAnnotation]: 'true' }),
+      ...(volume.isOnByDefault && { [byDefaultAnnotation]: 'true' }),
     }
-    await client
-      .resource(persistentvolumes)
-      .patch(name, { metadata: { uid: object.metadata?.uid, annotations } }, { type: 'merge' })
-      .catch((error: Error) => {
-        throw new Error(`the backup is stored, but was not recorded on the PV: ${error.message}`)
-      })
+    if (isUnconfirmed) return records.defer(volume, annotations)
+    await records.write(volume, annotations).catch((error: Error) => {
+      throw new Error(`the backup is stored, but was not recorded on the PV: ${error.message}`)
+    })
   }
 }

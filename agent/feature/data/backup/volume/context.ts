@@ -11,7 +11,9 @@ import type { LocalVolume } from '../shared/volume.ts'
 import { type DiskContext, isOwnFolder } from './disk/context.ts'
 import type { Disk } from './disk/disk.ts'
 import type { Sessions } from './edge/sessions.ts'
+import type { Timing } from './model/schedule.ts'
 import type { VolumeSettings } from './model/settings.ts'
+import type { Records } from './records.ts'
 import type { Restic } from './restic/restic.ts'
 import type { Stores } from './store/stores.ts'
 
@@ -26,6 +28,7 @@ export interface BackupContext extends DiskContext {
   /** Whether a restored cluster waits for this former member to return. */
   isAwaited(node: string): boolean
   liveKeyring: LiveKeyring
+  records: Records
   sessions: Sessions
   snapshots: SnapshotFeed
   runTransfer: RunTransfer
@@ -42,6 +45,12 @@ export interface EngineParts extends BackupContext {
   stores: Stores
   /** Of this node or an edge node. Throws for any other node. */
   disks: { of(node: string): Disk }
+}
+
+export function timingOf({ snapshots, clock }: BackupContext): Timing {
+  const { newest, everyMs } = snapshots.status() ?? {}
+  const snapshotMs = Date.parse(newest?.taken ?? '') || 0
+  return { snapshotMs, everyMs, nowMs: clock.nowMs(), uptimeMs: performance.now() }
 }
 
 export function isHere(context: BackupContext, volume: LocalVolume): boolean {

@@ -1,7 +1,8 @@
-import { isDue, isInherited, type LocalVolume } from '../shared/volume.ts'
-import type { BackupContext } from './context.ts'
+import { isInherited, type LocalVolume } from '../shared/volume.ts'
+import { type BackupContext, timingOf } from './context.ts'
 import { backupsPerNode, Turns } from './job/turns.ts'
 import { agentOf } from './model/placement.ts'
+import { currentSinceMs, needsBackup } from './model/schedule.ts'
 import { isEdge, nodeFacts } from './node-facts.ts'
 import type { LazyEngine } from './rounds.ts'
 
@@ -64,16 +65,12 @@ export class EdgeRound {
   }
 
   #isDue(volume: LocalVolume): boolean {
-    const { settings, clock } = this.context
-    return Boolean(settings().enabled) && (isDue(volume, this.#snapshotMs, clock.nowMs()) || this.#hasFailed(volume))
+    const { context } = this
+    return Boolean(context.settings().enabled) && (needsBackup(volume, timingOf(context)) || this.#hasFailed(volume))
   }
 
   #hasFailed({ name }: LocalVolume): boolean {
     return this.engine.loaded?.backups.jobs.failures.has(name) ?? false
-  }
-
-  get #snapshotMs(): number {
-    return Date.parse(this.context.snapshots.status()?.newest?.taken ?? '') || 0
   }
 
   async #work(name: string): Promise<void> {
@@ -99,6 +96,6 @@ export class EdgeRound {
       this.#holders.set(name, edge.key)
     }
     if (this.#isDue(volume) && isInHours(edge.site) && backups.jobs.untilRetryMs(name) === 0)
-      await backups.backUp(volume, this.#snapshotMs)
+      await backups.backUp(volume, currentSinceMs(volume, timingOf(this.context)))
   }
 }

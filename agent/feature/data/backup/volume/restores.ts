@@ -56,13 +56,14 @@ export class Restores {
    */
   async choose(claim: string, request: RestoreRequest, lost?: LocalVolume): Promise<Found> {
     const { stores, clock, volumes } = this.#parts
-    const { lastBackup, lastBackupMs } = lost ?? volumes().find((volume) => volume.claim === claim) ?? {}
+    const volume = lost ?? volumes().find((other) => other.claim === claim)
+    const { lastBackup, lastBackupMs } = volume ?? {}
     const found = await stores.find(claim, request.id === undefined ? lost?.repository : undefined)
     const source = lost?.source
     const hasNone = !lastBackupMs && [found.backups, found.unreadable, found.problems].flat().length === 0
     if (source && hasNone && (request.id ?? request.asOfMs) === undefined)
       return this.choose(claimOf(source.repository), { ...request, id: source.id })
-    const backup = chooseBackup(found, { ...request, lastBackup, lastBackupMs, nowMs: clock.nowMs() })
+    const backup = chooseBackup(found, { ...request, lastBackup, lastBackupMs, volume, nowMs: clock.nowMs() })
     if (!request.allowsRecreatedNamespace) await assertSameTenant(this.#parts, backup)
     if (!request.isPartial) this.#diagnosis.assertRestorable(backup)
     return backup

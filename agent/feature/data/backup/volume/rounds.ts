@@ -1,11 +1,12 @@
 /** The automatic work of a node. Each round returns the delay until its next retry, and loads the engine only for work. */
 import type { Reconciler } from '../../../../framework/reconciler.ts'
-import { firstBackupAtMs, isDue, isInherited, isScheduled, type LocalVolume } from '../shared/volume.ts'
-import { type BackupContext, hasData, isHere } from './context.ts'
+import { firstBackupAtMs, isInherited, isScheduled, type LocalVolume } from '../shared/volume.ts'
+import { type BackupContext, hasData, isHere, timingOf } from './context.ts'
 import type { Engine } from './engine.ts'
 import type { Jobs } from './job/jobs.ts'
 import type { Lazy } from './job/lazy.ts'
 import { backupsPerNode, Turns } from './job/turns.ts'
+import { currentSinceMs, needsBackup, overdueAtMs } from './model/schedule.ts'
 
 export type LazyEngine = Lazy<Engine>
 
@@ -33,14 +34,13 @@ export function backupRounds(
   }
 }
 
-/** Backs up the volumes whose last backup is older than the cluster's newest snapshot or has failed, and new protected volumes. */
+/** Backs up the volumes whose last backup is older than the cluster's newest snapshot, is overdue or has failed, and new protected volumes. */
 export async function backupRound(
   context: BackupContext,
   engine: LazyEngine,
   namespace: string,
   turns: Turns,
 ): Promise<number | undefined> {
-  const snapshotMs = Date.parse(context.snapshots.status()?.newest?.taken ?? '') || 0
   const hasFailed = (name: string) => engine.loaded?.backups.jobs.failures.has(name)
   const selected = () =>
     (context.isInHours() ? ownVolumes(context) : []).filter(
@@ -48,17 +48,18 @@ export async function backupRound(
     )
   const wanted = () =>
     selected().filter(
-      (volume) =>
-        (isDue(volume, snapshotMs, context.clock.nowMs()) || hasFailed(volume.name)) && hasData(context, volume),
+      (volume) => (needsBackup(volume, timingOf(context)) || hasFailed(volume.name)) && hasData(context, volume),
     )
   const startMs = context.clock.nowMs()
   let retryMs: number | undefined
   if (wanted().length > 0) {
     const { backups } = await engine.open()
-    retryMs = await workThrough(wanted, backups.jobs, turns, (volume) => backups.backUp(volume, snapshotMs))
+    retryMs = await workThrough(wanted, backups.jobs, turns, (volume) =>
+      backups.backUp(volume, currentSinceMs(volume, timingOf(context))),
+    )
   }
   const delays = selected()
-    .flatMap((volume) => firstBackupAtMs(volume) ?? [])
+    .flatMap((volume) => [firstBackupAtMs(volume) ?? 0, overdueAtMs(volume, timingOf(context)) ?? 0])
     .filter((atMs) => atMs > startMs)
     // A creation time from a wrong clock must not overflow the timer.
     .map((atMs) => Math.min(Math.max(1, atMs - context.clock.nowMs()), 24 * 3600_000))

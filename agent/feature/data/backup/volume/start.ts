@@ -38,6 +38,7 @@ import { settingsObject, settingsSchema } from './model/settings.ts'
 import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
 import { backUpStream, restoreJob, tenantBackUpStream } from './peer-rpc.ts'
+import { Records } from './records.ts'
 import { restoreHandlers } from './restore/detached.ts'
 import { backupRounds, type LazyEngine, restoreRound } from './rounds.ts'
 import { announceStores } from './store/announcement.ts'
@@ -66,19 +67,21 @@ export async function start(node: Needs): Promise<Started> {
   let byDefault: DefaultSelection | undefined
   let cached: LocalVolume[] | undefined
   const events = new EventRecorder(client, node.mesh.consensus.clock, log)
+  const records = new Records(client, () => wake())
   const context: BackupContext = {
     ...diskContext(node, node.mesh.consensus.clock, stopping.signal),
     ...partsOf(node),
     clock: node.mesh.consensus.clock,
     client,
     events,
+    records,
     settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
     volumes: () =>
       (cached ??= localVolumes(
         volumes.list(),
         (key) => claims.get(key),
-        (name) => replicated?.get(name),
-      ).map((volume) => ({ ...volume, ...byDefault?.of(volume) }))),
+        (name) => replicated && node.replicatedData.latest(replicated.get(name)),
+      ).map((volume) => records.applyTo({ ...volume, ...byDefault?.of(volume) }))),
   }
   const engine = lazy(async () => (await import('./engine.ts')).openEngine(context))
   const [edges, checks] = [new EdgeRound(context, engine), new CheckRound(context, engine)]
@@ -94,6 +97,7 @@ export async function start(node: Needs): Promise<Started> {
     () => restoreRound(context, engine),
     async () => edges.run(),
     () => checks.run(),
+    () => records.flush(context.volumes),
   ]
   const reconcilers = works.map(reconcilerOf)
   const wake = () => {
@@ -145,7 +149,9 @@ function onJoinOrRemoval(membership: Needs['cluster']['membership'], changed: ()
   })
 }
 
-function partsOf(node: Needs): Omit<BackupContext, keyof DiskContext | 'client' | 'events' | 'settings' | 'volumes'> {
+function partsOf(
+  node: Needs,
+): Omit<BackupContext, keyof DiskContext | 'client' | 'events' | 'records' | 'settings' | 'volumes'> {
   const { mesh, cluster, attribution, liveKeyring, snapshots, replicatedData } = node
   const tunnels = attribution.tunnels(mesh.tunnels, 'backups')
   return {

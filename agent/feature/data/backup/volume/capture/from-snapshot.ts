@@ -4,14 +4,14 @@ import { openTreeWithoutLinks } from '../../../../../worker/host/mount.ts'
 import type { ReplicatedData } from '../../../volumes/index.ts'
 import type { ReportProgress } from '../model/backup.ts'
 import type { RepositoryFiles } from '../restic/files.ts'
-import { backUpFolder } from '../restic/snapshots.ts'
+import { backUpFolder, unconfirmedTag } from '../restic/snapshots.ts'
 import { baseFlag, type Captured, type CaptureJob, type CaptureOptions, clearSpool, openSpool } from './capture.ts'
 import { Quiescence } from './quiescence.ts'
 
 /** Makes one backup of a copied or mirrored volume. Its btrfs snapshot is atomic, so no pod is frozen. */
 export async function captureSnapshot(
   options: CaptureOptions & { replicatedData: ReplicatedData },
-  volume: CaptureJob,
+  volume: CaptureJob & { isUnconfirmed?: boolean },
   files: RepositoryFiles,
   progress: ReportProgress,
 ): Promise<Captured> {
@@ -26,7 +26,7 @@ export async function captureSnapshot(
       tree,
       folder: volume.name,
       nowMs: clock.nowMs(),
-      flags: [`--tag=consistent,${volume.tags}`, baseFlag(volume.baseId)],
+      flags: [`--tag=${volume.isUnconfirmed ? unconfirmedTag : 'consistent'},${volume.tags}`, baseFlag(volume.baseId)],
       signal: snapshot.signal,
       progress: (done, total) => progress('copying', done, total),
     })

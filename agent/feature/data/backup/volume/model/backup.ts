@@ -20,6 +20,10 @@ export interface Origin {
   node?: string
   site?: string
   namespaceUid?: string
+  /** Of a replicated volume. It rises with each change of the primary. */
+  epoch?: number
+  /** No quorum has confirmed that the volume was still on this node. */
+  isUnconfirmed?: true
 }
 
 /** One restic snapshot. */

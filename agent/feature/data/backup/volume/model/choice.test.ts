@@ -132,3 +132,43 @@ test.each([
       .join(' '),
   ).toBe(expected)
 })
+
+const by = (node: string, epoch?: number, isUnconfirmed?: true) => ({ origin: { node, epoch, isUnconfirmed } })
+const nowOn = (node: string, epoch?: number, repository = 'shop/data/pv') => ({
+  volume: { repository, node, replicated: epoch ? { holders: [], isPopulated: true, epoch } : undefined },
+})
+
+test.each<[string, Partial<LocatedBackup>, Partial<LocatedBackup>, Partial<Choice>, boolean]>([
+  ['its node is still the primary', by('a', 1), by('a', 1, true), nowOn('a', 1), true],
+  ['the PVC is gone', by('a', 1), by('a', 1, true), {}, true],
+  ['it follows a failover in the site', by('a', 1), by('b', 2, true), nowOn('a', 1), true],
+  ['the volume has failed over', by('a', 1), by('a', 1, true), nowOn('b', 2), false],
+  ['the volume has failed over and back', by('a', 1), by('a', 1, true), nowOn('a', 3), false],
+  ['only a backup shows the failover', by('b', 2), by('a', 1, true), nowOn('a', 1), false],
+  [
+    'it was recorded before the failover',
+    by('a', 1),
+    by('a', 1, true),
+    { ...nowOn('b', 2), lastBackup: { generation: 2, uid: 'u2' } },
+    true,
+  ],
+  ['the folder is still on its node', by('a'), by('a', undefined, true), nowOn('a'), true],
+  ['the folder was restored elsewhere', by('a'), by('a', undefined, true), nowOn('b'), false],
+  ['the PVC has another PV', by('a'), by('a', undefined, true), nowOn('a', undefined, 'shop/data/new'), false],
+])('a backup without quorum, if %s', (_, first, second, choice, isChosen) => {
+  const backups = [after([], 1, first)]
+  backups.push(after(backups, 2, second))
+  if (isChosen) expect(choose(backups, choice)).toBe('2')
+  else expect(() => choose(backups, choice)).toThrow('without quorum')
+  expect(choose(backups, { ...choice, id: '2' })).toBe('2')
+})
+
+test.each([
+  [by('a', 1), ['1', '2', '3']],
+  [by('b', 2), ['1']],
+])('after two backups without quorum, a backup of %j replaces %j', (last, expected) => {
+  const backups: LocatedBackup[] = []
+  for (const more of [by('a', 1), by('a', 1), by('a', 1), by('a', 1, true), by('a', 1, true), last])
+    backups.push(after(backups, backups.length + 1, more))
+  expect(replacedBackups(backups, 2, nowMs).map(({ id }) => id)).toEqual(expected)
+})

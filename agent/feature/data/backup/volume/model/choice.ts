@@ -1,7 +1,7 @@
 /** Which backups are kept, and which one a restore takes. Pure. */
-import type { BackupRecord } from '../../shared/volume.ts'
+import type { BackupRecord, LocalVolume } from '../../shared/volume.ts'
 import { isAmong, isInFuture, newestFirst, parentsOf, ranksOf, shortId, tipsOf, uidOf } from './ancestry.ts'
-import { type Backup, type Findings, type LocatedBackup, splitKeyId } from './backup.ts'
+import { type Backup, type Findings, type LocatedBackup, type Origin, splitKeyId } from './backup.ts'
 
 const isGood = ({ consistency, damage }: Backup): boolean => consistency !== 'inconsistent' && damage !== 'certain'
 
@@ -20,25 +20,37 @@ export function surplusBackups(backups: readonly Backup[], keep: number, nowMs: 
     .reverse()
 }
 
+const isSameWriter = (a: Origin = {}, b: Origin = {}): boolean => a.node === b.node && a.epoch === b.epoch
+
+type Place = Pick<LocalVolume, 'repository' | 'node' | 'replicated'>
+
+/** Whether the backup was made from this PV, on the node and in the epoch that it has now. */
+export const isOfPresentWriter = (backup: LocatedBackup, { repository, node, replicated }: Place): boolean =>
+  splitKeyId(backup.repository).volume === repository && isSameWriter(backup.origin, { node, epoch: replicated?.epoch })
+
 /** For each volume, in addition to the schedule's `keep`. */
 export const keptTenantBackups = 3
 
 /**
  * What the newest backup replaces. As with snapshots, that is at most one backup of its kind, even if a restore has brought back
  * a smaller `keep`. A tenant's backup never replaces one of the cluster's, and expires with the next newer one of those.
+ * Backups without quorum have replaced none, so their node's next backup does that for them.
  */
 export function replacedBackups(backups: readonly Backup[], keep: number, nowMs: number): Backup[] {
   const ordered = newestFirst(backups)
   const ofTenants = backups.filter(({ isByTenant }) => isByTenant)
   if (ordered[0]?.isByTenant) return surplusBackups(ofTenants, keptTenantBackups, nowMs).slice(0, 1)
-  const [oldest] = surplusBackups(
-    backups.filter(({ isByTenant }) => !isByTenant),
-    keep,
-    nowMs,
-  )
-  if (!oldest) return []
+  const ofCluster = backups.filter(({ isByTenant }) => !isByTenant)
+  const [newest, ...earlier] = ordered.filter(({ isByTenant }) => !isByTenant)
+  const owed = earlier.findIndex(({ origin }) => !origin?.isUnconfirmed || !isSameWriter(origin, newest?.origin))
+  const count = newest?.origin?.isUnconfirmed ? 1 : 1 + (owed < 0 ? earlier.length : owed)
+  const replaced = surplusBackups(ofCluster, keep, nowMs).slice(0, count)
+  if (replaced.length === 0) return []
   const lastGood = ordered.find(isGood)
-  return [oldest, ...ordered.slice(ordered.indexOf(oldest)).filter((one) => one.isByTenant && one !== lastGood)]
+  return [
+    ...replaced,
+    ...ordered.slice(ordered.indexOf(replaced.at(-1)!)).filter((one) => one.isByTenant && one !== lastGood),
+  ]
 }
 
 export interface Choice {
@@ -48,6 +60,8 @@ export interface Choice {
   /** The cluster's record of the last backup. Earlier releases record only the time. */
   lastBackup?: BackupRecord
   lastBackupMs?: number
+  /** Where the PVC's data is now, if it exists. */
+  volume?: Place
   nowMs: number
 }
 
@@ -92,6 +106,8 @@ function doubtAbout(chosen: LocatedBackup, found: Findings, choice: Choice): str
   // If all backups seem to be of the future, it is this node's clock that is wrong.
   if (!chosen.lineage && isInFuture(chosen, nowMs) && !backups.every((one) => isInFuture(one, nowMs)))
     return `the backup of ${chosen.time} is dated in the future, so it may not be the newest:`
+  if (mayBeDeposed(chosen, backups, choice))
+    return `the backup of ${chosen.time} was made on ${chosen.origin?.node} without quorum, and the volume may have moved before that:`
   const [rankOf, parents] = [ranksOf(backups), parentsOf(backups)]
   const rival = tipsOf(found).find(
     (tip) =>
@@ -104,6 +120,19 @@ function doubtAbout(chosen: LocatedBackup, found: Findings, choice: Choice): str
   if (rival) return `neither of the backups of ${chosen.time} and ${rival.time} descends from the other:`
   const missing = missingLast(backups, choice, chosen)
   return missing && `${missing}: add its destination, or`
+}
+
+/** A node that is cut off continues its backups, and does not know whether the volume has failed over meanwhile. */
+function mayBeDeposed(chosen: LocatedBackup, backups: Findings['backups'], { volume, lastBackup }: Choice): boolean {
+  if (!chosen.origin?.isUnconfirmed) return false
+  const { epoch = 0 } = chosen.origin
+  const repository = splitKeyId(chosen.repository).volume
+  if (backups.some((one) => splitKeyId(one.repository).volume === repository && (one.origin?.epoch ?? 0) > epoch))
+    return true
+  if (!volume || lastBackup?.uid === uidOf(chosen)) return false
+  // A failover in the site may be known only from this backup.
+  const isAhead = volume.repository === repository && epoch > (volume.replicated?.epoch ?? epoch)
+  return !isAhead && !isOfPresentWriter(chosen, volume)
 }
 
 /** Describes the backup that the cluster has recorded, if neither it nor a later backup is among these. */

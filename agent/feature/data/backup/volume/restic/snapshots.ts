@@ -13,6 +13,9 @@ interface Snapshot {
   summary?: { total_bytes_processed?: number }
 }
 
+/** Replaces `consistent` if a deposed primary may have made the backup. Earlier releases then restore it only by its ID. */
+export const unconfirmedTag = 'consistent-unconfirmed'
+
 /** All tags but the consistency, separated by commas, as restic's flags take them. */
 export function tagsOf(
   { object: { spec = {} } }: LocalVolume,
@@ -30,6 +33,8 @@ export function tagsOf(
     ['node', origin.node],
     ['site', origin.site],
     ['namespace-uid', origin.namespaceUid],
+    ['epoch', origin.epoch],
+    ['quorum', origin.isUnconfirmed && 'no'],
     ['by', isByTenant ? 'tenant' : undefined],
   ]
   return tags.flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`)).join()
@@ -88,11 +93,19 @@ function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
   return {
     id,
     time: new Date(time).toISOString(),
-    consistency: (['consistent', 'unfrozen'] as const).find((tag) => tags.includes(tag)) ?? 'inconsistent',
+    consistency: tags.includes(unconfirmedTag)
+      ? 'consistent'
+      : ((['consistent', 'unfrozen'] as const).find((tag) => tags.includes(tag)) ?? 'inconsistent'),
     sizeBytes: summary?.total_bytes_processed ?? 0,
     spec: { storage: values('storage')[0], storageClassName: values('class')[0], accessModes: values('mode') },
     lineage: hasLineage ? { uid, generation, parents: values('parent').filter(isUid) } : undefined,
-    origin: { node: values('node')[0], site: values('site')[0], namespaceUid: values('namespace-uid')[0] },
+    origin: {
+      node: values('node')[0],
+      site: values('site')[0],
+      namespaceUid: values('namespace-uid')[0],
+      ...(values('epoch').length > 0 && { epoch: Number(values('epoch')[0]) }),
+      ...(values('quorum').includes('no') && { isUnconfirmed: true }),
+    },
     ...(values('by').includes('tenant') && { isByTenant: true }),
   }
 }

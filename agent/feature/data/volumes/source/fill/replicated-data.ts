@@ -1,3 +1,4 @@
+import type { ReplicatedVolume } from '../../../../../../api/object/volume-kind.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import type { SourceContext } from './context.ts'
 import type { BackupSource, ReportProgress, RestoreBackup } from './fills.ts'
@@ -9,6 +10,8 @@ export interface ReplicatedData {
   started: Promise<void>
   /** Whether this node is known to have no image of the volume. */
   lacksImage(volume: string): boolean
+  /** The Volume, or this node's later knowledge of it: in a site that is cut off, only the site's log has a failover. */
+  latest(volume: ReplicatedVolume | undefined): ReplicatedVolume | undefined
   /** A folder that is named after the volume. The signal asks its reader to stop. */
   snapshot(volume: string): Promise<AsyncDisposable & { path: string; signal: AbortSignal }>
   serveBackups(restore: RestoreBackup): void
@@ -31,6 +34,10 @@ export function replicatedData(context: SourceContext): ReplicatedData {
   return {
     started: fills.holderStarted.promise,
     lacksImage: (volume) => fills.holder !== undefined && !fills.holder.images.get(volume),
+    latest(volume) {
+      const held = volume && fills.holder?.held(volume.metadata!.name!)?.volume
+      return held && held.status.epoch > (volume.status?.epoch ?? 0) ? held : volume
+    },
     snapshot: (volume) => temporarySnapshot(fills.holder?.held(volume), volume),
     serveBackups: fills.restoreBackup.resolve,
     createClaim: async (claim, source) => (await import('./new-volume.ts')).createClaim(context, claim, source),
