@@ -98,5 +98,8 @@ test('a job gives its node one repository, without the password of the others an
   })
   expect(await ask({ action: 'list', name: 'keys' })).toContain('no backup or restore')
   expect(JSON.stringify(job)).not.toContain(resticPassword(lab.liveKeyring.current, undefined))
-  expect((await s1.items(verifyCall, { claim })).at(-1)!.verdict).toMatchObject({ claim, incomplete: 0 })
+  expect((await s1.items(verifyCall, { claim })).findLast(({ verdict }) => verdict)?.verdict).toMatchObject({
+    claim,
+    incomplete: 0,
+  })
 })
