@@ -181,4 +181,17 @@ test('a namespace that Flux creates again waits for its data, which one undo ret
   await until('the former PV is gone', async () => !(await kubectl('get', 'pv', '-o', 'name')).includes(volume))
   await server.ask('undo', revision!, '--yes')
   await untilFileHas('start\nstart')
+
+  // The PVC goes from under its pod.
+  await kubectl('-n', 'shop', 'delete', 'pvc', 'data-db-0', '--wait=false')
+  await kubectl('-n', 'shop', 'patch', 'pvc', 'data-db-0', '-p', '{"metadata":{"finalizers":null}}')
+  await until('health names the pod', async () => {
+    const { stdout } = await server.skein(['health', '--data-dir', server.dataDirectory])
+    revision = /keep the data with skein undo (\d+)/.exec(stdout)?.[1]
+    return revision !== undefined
+  })
+  expect(await server.ask('volumes', 'list')).not.toContain('In the trash')
+  await server.ask('undo', revision!, '--yes')
+  await kubectl('-n', 'shop', 'delete', 'pod', 'db-0')
+  await untilFileHas('start\nstart\nstart')
 }, 300_000)
