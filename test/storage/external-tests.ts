@@ -4,33 +4,47 @@ import { excusedPattern } from '../conformance/groups.ts'
 import type { TestChoice } from '../conformance/run.ts'
 import type { Server } from '../lab/server.ts'
 
-const capabilities = [
+/** What Kubernetes' tests are told about a driver. */
+export interface TestDriver {
+  name: string
+  className: string
+  minimumSize: string
+  capabilities: string[]
+  /** Of the PVCs of most tests. The default is ReadWriteOnce. */
+  accessModes?: string[]
+}
+
+export const commonCapabilities = [
   'persistence',
   'fsGroup',
   'exec',
   'multipods',
-  'singleNodeVolume',
-  'readWriteOncePod',
-  'snapshotDataSource',
-  'pvcDataSource',
   'controllerExpansion',
   'onlineExpansion',
   'offlineExpansion',
 ]
 
-/** Describes the class to Kubernetes' tests, and returns their flags. */
-export async function writeTestDriver(path: string, className: string): Promise<string[]> {
-  const driver = {
-    StorageClass: { FromExistingClassName: className },
-    SnapshotClass: { FromName: true },
+export const replicatedDriver = (className: string): TestDriver => ({
+  name: volumeDriver,
+  className,
+  minimumSize: '256Mi',
+  capabilities: [...commonCapabilities, 'singleNodeVolume', 'readWriteOncePod', 'snapshotDataSource', 'pvcDataSource'],
+})
+
+/** Returns the flags for Kubernetes' tests. */
+export async function writeTestDriver(path: string, driver: TestDriver): Promise<string[]> {
+  const definition = {
+    StorageClass: { FromExistingClassName: driver.className },
+    SnapshotClass: { FromName: driver.capabilities.includes('snapshotDataSource') },
     DriverInfo: {
-      Name: volumeDriver,
-      SupportedSizeRange: { Min: '256Mi' },
+      Name: driver.name,
+      SupportedSizeRange: { Min: driver.minimumSize },
       SupportedMountOption: { noatime: {} },
-      Capabilities: Object.fromEntries(capabilities.map((name) => [name, true])),
+      RequiredAccessModes: driver.accessModes,
+      Capabilities: Object.fromEntries(driver.capabilities.map((name) => [name, true])),
     },
   }
-  await Bun.write(path, JSON.stringify(driver))
+  await Bun.write(path, JSON.stringify(definition))
   return [`--storage.testdriver=${path}`]
 }
 

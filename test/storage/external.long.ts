@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join } from 'node:path'
 import { TestedCluster } from '../conformance/cluster.ts'
 import { build } from '../conformance/programs.ts'
-import { emptyTrash, externalTests, writeTestDriver } from './external-tests.ts'
+import { emptyTrash, externalTests, replicatedDriver, writeTestDriver } from './external-tests.ts'
 
 const className = process.env.SKEIN_CLASS ?? 'copied'
 const hours = 3600_000
@@ -23,7 +23,7 @@ test(
   `Kubernetes' external storage tests pass for the class ${className}`,
   async () => {
     const server = cluster.servers[0]!
-    const flags = await writeTestDriver(join(server.directory, 'driver.json'), className)
+    const flags = await writeTestDriver(join(server.directory, 'driver.json'), replicatedDriver(className))
     const done = new AbortController()
     const emptying = emptyTrash(server, done.signal)
     const { passed, failures } = await cluster

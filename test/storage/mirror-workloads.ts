@@ -8,7 +8,7 @@ import type { RealServer } from '../lab/real-server.ts'
 import type { LanTill } from '../lab/sites/lan-till.ts'
 import { databaseTemplate } from '../lab/sites/till.ts'
 import { sizedClaim } from './copied-volumes.ts'
-import { emptyTrash, externalTests, writeTestDriver } from './external-tests.ts'
+import { emptyTrash, externalTests, replicatedDriver, writeTestDriver } from './external-tests.ts'
 
 /** Runs this machine's pgbench against two pods of one server, in alternating rounds. The rates mean little without KVM. */
 export async function pgbench(till: LanTill): Promise<string> {
@@ -80,7 +80,7 @@ export async function external({ shop: { cluster, office: server } }: LanTill): 
   ])
   await server.ask('volumes', 'definitions')
   const flags = [
-    ...(await writeTestDriver(join(server.directory, 'driver.json'), 'mirrored')),
+    ...(await writeTestDriver(join(server.directory, 'driver.json'), replicatedDriver('mirrored'))),
     '--allowed-not-ready-nodes=1',
   ]
   const done = new AbortController()

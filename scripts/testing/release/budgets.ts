@@ -113,6 +113,7 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/storage/protection/situations': byGroup(45, 'copied', 'copied-hosts', 'mirrored'),
   'test/storage/planned-stop': [{ minutes: 15 }, ...byGroup(20, 'two-servers')],
   'test/storage/servers': 20,
+  'test/storage/sharing/external': 45,
   'test/storage/volume-sources': 20,
 }
 
