@@ -84,7 +84,7 @@ export async function distinctBytes(restic: Restic, files: RepositoryFiles, id: 
   return JSON.parse(output).total_uncompressed_size
 }
 
-function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
+export function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
   const values = (key: string) =>
     tags.filter((tag) => tag.startsWith(`${key}=`)).map((tag) => tag.slice(key.length + 1))
   const [[uid = ''], generation] = [values('uid'), Number(values('generation')[0])]
