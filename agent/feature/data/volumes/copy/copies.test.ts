@@ -34,6 +34,15 @@ test('a handover takes the last write and the snapshots along, and the way back 
   expect(s1.snapshots('diverged')).toEqual([])
 })
 
+test('the copy of a deleted volume gets its last write', async () => {
+  await scene.create('v', { policy: { everySeconds: 3600 } })
+  await s2.untilFirstCopy()
+  writeFileSync(s1.path('word'), 'last')
+  scene.change({ ...scene.state(), trashedAt: new Date().toISOString() })
+  await scene.until('the primary is shelved', () => s1.image().record.isShelved === true)
+  expect(s2.snapshots('').some((path) => existsSync(`${path}/word`))).toBe(true)
+})
+
 test('a primary that returns after a failover keeps what it wrote, and catches up incrementally', async () => {
   await scene.create()
   writeFileSync(s1.path('bulk'), randomBytes(1e6))

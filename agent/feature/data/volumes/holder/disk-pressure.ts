@@ -6,6 +6,7 @@ import type { Removable } from '../../../../worker/disk-space/owner.ts'
 import { type Amount, type DeletedVolume, recentMs } from '../../../../worker/disk-space/policy.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import { succeeds } from '../image/program.ts'
+import { finalCopyOf } from './final-copy.ts'
 import type { HeldState } from './held-state.ts'
 import { isWronglyTrashed, timelineNote } from './restored-cluster.ts'
 
@@ -83,6 +84,7 @@ export function trashedImages(all: Iterable<HeldState>, earlyPurges: Pick<EarlyP
       let isLate = false
       // An image takes only a few inodes.
       if (missing.bytes <= 0) return { bytes: 0, inodes: 0 }
+      await finalCopyOf(held)?.done
       const bytes = await sizeBytes()
       blocked.add(held)
       const purging = held

@@ -5,6 +5,7 @@ import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import { mountRefusal, withDiskEpoch } from './decisions.ts'
 import { belongsOnShelf, endMirror, isMirrorExpired, shelve } from './disk-pressure.ts'
+import { shelfDelayMs } from './final-copy.ts'
 import { allocate, applySize, reserve } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
@@ -112,7 +113,7 @@ export class VolumeHolder extends HeldState {
       if (!staysShelved) await this.#steps(attempt)
       // Only after a run in which the steps have seen this state, and have succeeded.
       const isSettled = errors.length === 0 && this.stored === stored
-      if (isSettled && belongsOnShelf(this)) await attempt(() => shelve(this))
+      if (isSettled && belongsOnShelf(this)) await attempt(() => shelfDelayMs(this) ?? shelve(this))
       else if (isSettled && isMirrorExpired(this)) await attempt(() => endMirror(this))
     } else if (this.record || this.parts.images.unreadable.has(this.name))
       await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
