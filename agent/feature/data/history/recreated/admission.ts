@@ -21,6 +21,7 @@ import {
 import type { HistorySources } from '../model/query-context.ts'
 import { awaitsUndoAnnotation, isReconciled, releaseOf } from '../model/reconcilers.ts'
 import type { FormerData } from './former-data.ts'
+import { dropForgedMarks } from './own-marks.ts'
 
 const isController = ({ context }: AdmissionRequest): boolean => context.user.name.startsWith('system:serviceaccount:')
 
@@ -129,6 +130,7 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
       if (definition.resource === 'persistentvolumes' && operation === 'CREATE')
         return createVolume(object as PersistentVolume)
       if (definition.resource !== 'persistentvolumeclaims') return
+      dropForgedMarks(request)
       if (operation === 'CREATE' && isExported(object)) return createExported(request, object)
       if (hasOwnPlan(object)) return
       if (operation === 'CREATE') return createClaim(request, object)

@@ -68,6 +68,14 @@ test('a person who tears down and applies again is not blocked, but kubectl and 
   expect([t.trash.list().length, await t.health()]).toEqual([1, []])
 })
 
+test.each([
+  ['skein.local/awaits-undo', '7'],
+  ['skein.local/awaits-orphan', 'folder/node-0/pvc-of-another-namespace'],
+])('a tenant cannot make health recommend a command with %s', async (mark, value) => {
+  const warnings = await apply(claims, claim('a', undefined, { annotations: { [mark]: value } }))
+  expect([warnings, await t.health()]).toEqual([[`the annotation ${mark} is ignored, because only Skein sets it`], []])
+})
+
 function forgetFolder(): Parameters<typeof manifestFor> {
   const folder = { name: 'pvc-forgotten', path: '/data/pvc-forgotten', owner: { namespace, name } }
   t.orphans = { folders: [{ ...folder, node, state: 'orphaned' }], images: [] }

@@ -102,7 +102,8 @@ async function droppedClaimRisks(sources: HistorySources, namespace: string): Pr
     const { object, place } = deletion
     const volume = String(object.spec!.volumeName)
     if (!(await inTime(mayStillExist(sources, object, volume)))) return []
-    return [claimDropped(namespace, object.metadata.name!, releaseOf(object)!, volume, place.revision)]
+    const node = await folderNodeOf(sources, object)
+    return [claimDropped(namespace, object.metadata.name!, releaseOf(object)!, volume, place.revision, node)]
   }
   return (await Promise.all(keys.filter((key) => !living(presentObject(registry, key))).map(riskOf))).flat()
 }

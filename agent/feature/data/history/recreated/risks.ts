@@ -39,10 +39,10 @@ export const claimDropped = defineRisk(
     summary: 'A Helm upgrade or rollback has dropped or renamed a PVC. Its data still exists.',
     remedy: 'Revert the change, and run skein undo for the PVC that then waits. If you do not need the data, purge it.',
   },
-  (namespace: string, name: string, release: string, volume: string, revision: number) => ({
+  (namespace: string, name: string, release: string, volume: string, revision: number, node?: string) => ({
     object: `${namespace}/${name}`,
     text: `an upgrade of the Helm release ${release} deleted the PVC ${namespace}/${name}, so it runs without the data of volume ${volume}`,
-    remedy: `revert that upgrade, and then run skein undo ${revision}. If you do not need the data, run skein volumes purge ${volume}`,
+    remedy: `if that was a mistake, revert it, and then run skein undo ${revision}. To get the data as another PVC, run skein volumes undelete ${volume} --pvc ${namespace}/NAME${node ? ` --node ${node}` : ''}. If you do not need it, run skein volumes purge ${volume}`,
   }),
 )
 
