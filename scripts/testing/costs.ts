@@ -17,6 +17,7 @@ export type Costs = ReadonlyMap<string, Cost>
 
 const costsFile = join(import.meta.dir, 'costs.tsv')
 const header = '# file\tCPU seconds\twall seconds\ttests; written by scripts/test --record'
+/** The cost of a file that has no record. */
 const unrecorded: Cost = { cpuSeconds: 1, wallSeconds: 2, tests: 1 }
 
 /** Several lines for one file add up. */

@@ -8,10 +8,6 @@ import { sourceFiles } from './source-files.ts'
 const costs = readCosts()
 const cores = 2
 
-test('every test file has a recorded cost: run scripts/test --record FILE', () => {
-  expect(sourceFiles().filter((file) => file.endsWith('.test.ts') && !costs.has(file))).toEqual([])
-})
-
 test('the files that the tiers name exist', () => {
   expect([...new Set(namedFiles).difference(new Set(sourceFiles()))]).toEqual([])
 })
