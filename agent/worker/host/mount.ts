@@ -1,5 +1,6 @@
 import { dlopen, FFIType, type Pointer, ptr, read } from 'bun:ffi'
 import { closeSync, constants, openSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
 
 /** mount(2) and related system calls through bun:ffi: 0.1 ms per call, while spawning mount(8) takes 2 ms. */
@@ -95,10 +96,18 @@ export function bindTree(source: string, target: string, { isReadOnly = false, u
 /**
  * Opens a read-only copy of a directory's mounts in which the kernel follows no symbolic link and opens no device. Root
  * can walk it while a pod replaces directories with links. It is attached nowhere, and ends with the returned descriptor.
+ *
+ * The copy keeps each of its file systems in use, also after an unmount, so that DRBD cannot take or release the device.
+ * If only one `entry` of `source` (resolved path) will be read, and that entry has no mounts, the copy has none either.
  */
-export function openTreeWithoutLinks(source: string): number {
+export function openTreeWithoutLinks(source: string, entry?: string): number {
   const what = `cannot open ${source} without symbolic links (this needs Linux 5.14 or later)`
-  const tree = Number(libc.syscall(calls.openTree, atCwd, text(source), 1 | closeOnExec | recursive, 0, 0))
+  const open = (flags: number): number =>
+    Number(libc.syscall(calls.openTree, atCwd, text(source), 1 | closeOnExec | flags, 0, 0))
+  const needsMounts = entry === undefined || hasMounts(join(source, entry))
+  let tree = needsMounts ? -1 : open(0)
+  // In a user namespace, the kernel refuses to leave out inherited mounts.
+  if (tree < 0) tree = open(recursive)
   check(tree, what)
   try {
     const [readOnly, noDev, noSymfollow] = [1n, 4n, 0x200000n]
@@ -142,11 +151,17 @@ function keepToItself(target: string): void {
  * The mount points below any of these directories (resolved paths), newest first, because they may cover older mounts.
  */
 export function mountsBelow(directories: readonly string[]): string[] {
+  return mountPoints()
+    .filter((target) => directories.some((directory) => target.startsWith(`${directory}/`)))
+    .reverse()
+}
+
+const hasMounts = (path: string): boolean => mountPoints().some((target) => `${target}/`.startsWith(`${path}/`))
+
+function mountPoints(): string[] {
   return readFileSync('/proc/self/mounts', 'latin1')
     .split('\n')
     .map((line) => decoded(line.split(' ')[1]))
-    .filter((target) => directories.some((directory) => target.startsWith(`${directory}/`)))
-    .reverse()
 }
 
 const pollPriority = 2

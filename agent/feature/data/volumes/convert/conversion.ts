@@ -82,7 +82,7 @@ export class Conversion {
 
   async #copyInto(directory: string, progress: ReportProgress, signal: AbortSignal): Promise<void> {
     const folder = await realpath(this.#folder)
-    const tree = openTreeWithoutLinks(dirname(folder))
+    const tree = openTreeWithoutLinks(dirname(folder), basename(folder))
     using _ = { [Symbol.dispose]: () => closeSync(tree) }
     const copy = new TreeCopy(`/proc/self/fd/${tree}/${basename(folder)}`, directory)
     const pass = (step: string, settledBeforeMs?: number, totalBytes?: number) => {
