@@ -31,6 +31,11 @@ function commandLine(): string[] {
   return given.length === 0 && packedToken(process.execPath) !== undefined ? ['start'] : given
 }
 
+function exitWith({ message }: Error): never {
+  write(2, message)
+  process.exit(1)
+}
+
 forbidCoreDumps()
 
 if (process.argv0 === 'skein-guard') {
@@ -47,10 +52,13 @@ if (process.argv0 === 'skein-responder') {
 
 if (process.argv0 === 'skein-fs-group') {
   const { applyFsGroup } = await import('./worker/volume/filesystem/fs-group.ts')
-  await applyFsGroup(process.argv[2]!, Number(process.argv[3]), process.argv[4]).catch(({ message }: Error) => {
-    write(2, message)
-    process.exit(1)
-  })
+  await applyFsGroup(process.argv[2]!, Number(process.argv[3]), process.argv[4]).catch(exitWith)
+  process.exit(0)
+}
+
+if (process.argv0 === 'skein-sub-path') {
+  const { bindSubPath } = await import('./worker/volume/filesystem/sub-path.ts')
+  await bindSubPath(process.argv[2]!, process.argv[3]!, process.argv[4]!).catch(exitWith)
   process.exit(0)
 }
 

@@ -11,7 +11,9 @@ import { MountPropagation } from '../runtime/generated/cri/api_pb.ts'
 import { requireResponsive } from './filesystem/mount-point.ts'
 import { bindSubPath, createMountPoint, releaseSubPath } from './filesystem/sub-path.ts'
 import type { VolumePaths } from './pod-volumes.ts'
+import { bindRemoteSubPath } from './remote-files.ts'
 import { subPathRoot } from './replicated/file-server-state.ts'
+import { isShareMount } from './share-mounts.ts'
 
 export interface MountSettings {
   attempt: number
@@ -75,7 +77,8 @@ export async function containerMounts(pod: Pod, container: Container, settings: 
     const target = join(subPathsOf(directory, name, container.name), `${attempt}-${index}`)
     if (volume.isRemote && (below || volumeMount.recursiveReadOnly || pod.spec!.hostUsers === false))
       await requireResponsive(volume.path)
-    const path = below ? await bindSubPath(subPathRoot(volume, below, container), below, target) : volume.path
+    const bind = isShareMount(volume.path) ? bindRemoteSubPath : bindSubPath
+    const path = below ? await bind(subPathRoot(volume, below, container), below, target) : volume.path
     const hostPath = bindReadOnly(
       path,
       volumeMount,
