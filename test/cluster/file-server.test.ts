@@ -1,8 +1,9 @@
 /** The file server's image on a real node. The tests with the kernel's client are in test/storage/file-server. */
 import { afterEach, expect, test } from 'bun:test'
-import { readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileServerContainer } from '../../agent/feature/data/volumes/file-server/container.ts'
+import records from '../fixtures/file-server-0.5.1.json'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed } from '../lab/script-pod.ts'
 import { until } from '../lab/until.ts'
@@ -38,6 +39,12 @@ test('a node runs the file server without a registry, and only on a volume image
   const [top] = imagesOn(node)
   expect(readdirSync(join(top!, 'data'))).toEqual([])
   expect(readdirSync(join(top!, '.file-server'))).toContain('v4recov')
+
+  // After an upgrade, the clients in an earlier release's recovery records must be able to reclaim their locks.
+  await node.kubectl(['delete', 'pod', 'image'])
+  for (const record of records) mkdirSync(join(top!, record), { recursive: true })
+  await create(node, serverPod('image', 20490))
+  await logged(node, 'image', /reclaim complete\(0\) clid count\(2\)/, 60_000)
 
   const status = () => node.kubectl(['get', 'pod/folder', '-o', 'jsonpath={.status}'])
   await until('the other pod is refused', async () => (await status()).includes('needs a copied or mirrored'), 60_000)
