@@ -82,6 +82,11 @@ export class SiteCluster {
     }
   }
 
+  /** The public host with the registry of the real hosts. It may run other servers too. */
+  get outside(): OutsideHost | undefined {
+    return this.#registry
+  }
+
   get servers(): Server[] {
     return this.sites.flatMap(({ servers }) => servers)
   }
