@@ -55,7 +55,7 @@ export async function capture(
   const path = await realpath(volume.path)
   const spool = await openSpool(directory, volume.namespace, files)
   const usersNow = () => options.users.of(volume.namespace, volume.claimName, volume.isBindMount ? path : undefined)
-  const tree = openTreeWithoutLinks(dirname(path))
+  const tree = openTreeWithoutLinks(dirname(path), basename(path))
   const pass = (step: string, flags: string[]) => {
     progress(step)
     return backUpFolder(restic, spool, {
