@@ -9,6 +9,7 @@ import { UpgradeNeeded } from './codec/feature-level.ts'
 import { type KnownConfiguration, learnVoters } from './learn-voters.ts'
 import { MemberLog } from './member-log.ts'
 import type { MemberLogOptions } from './member-log-options.ts'
+import { nextStep, type OnDisk, type Start } from './opening-steps.ts'
 import { fetchOperations } from './operations/fetch-operations.ts'
 import { firstMissing, floorOf, openOperationsCoreIn } from './operations/operations-core.ts'
 import { type DamagedOperations, findDamage } from './operations/stored-damage.ts'
@@ -17,16 +18,13 @@ import { RaftLog } from './raft-log/raft-log.ts'
 import { type Disk, openDisk } from './storage.ts'
 
 interface OpenMemberLogOptions extends Omit<MemberLogOptions, 'voters'> {
-  /**
-   * This node made the cluster. When it has no log yet, it begins one as the only voter; any other node gets the operations
-   * from a peer first, and is told by the leader who votes.
-   */
+  /** This node created the cluster, and begins the log as its only voter. Other nodes fetch the log from a peer. */
   isFounder: boolean
   /** The founder has begun its log at an earlier start. If there is no log now, it was lost, and no new one is begun. */
   hadLog?: boolean
-  /** Ends the waiting for a peer that gives operations. */
+  /** Aborts the wait for a peer. */
   signal?: AbortSignal
-  /** Asks the peers that are linked who takes part. Absent: the leader tells at the next change. */
+  /** Requests the members from the linked peers. Without it, the leader reports them at their next change. */
   askConfiguration?(): Promise<KnownConfiguration>
   /** Called when this node has no log and has waited for a quorum of the others for some seconds, and with false when it stops waiting. */
   waitsForQuorum?(isWaiting: boolean): void
@@ -39,50 +37,66 @@ const onlyStateIsLost = `the state on this disk is lost or damaged, it cannot be
 const onlyLogIsLost = (directory: string) =>
   `the cluster's log in ${directory} is missing, and there is no other node to copy it from. The node does not start with an empty cluster. Mount the disk or put the directory back in place of the empty one; if it is lost, ${restoring}`
 
-/** Between two tries to fetch operations. */
+/** The pause between two requests to the peers. */
 const fetchPauseMs = 500
-/** With damaged operations, each try reads all current values again, and may start a transfer that is then refused. */
+/** With damaged operations, each attempt reads all current values again, and may start a transfer that is then refused. */
 const repairBackoff = { firstMs: fetchPauseMs, maxMs: 30_000 }
-/** For who votes: of a node whose log does not say it, and of one that has just got operations, whose peers may be a little behind. */
-const maxAsks = 10
-const asksAfterFetch = 3
 
-/**
- * In the first generation of a cluster the log begins with nothing, and makes the whole state. Each later one begins with a state
- * that `restore` or `recover` brought along, which no log holds.
- */
+/** The first generation's log begins with an empty state. Later generations begin with a state that is in no log. */
 const firstGeneration = 1
 
 /**
- * Opens the log in each of a node's situations: founder of a cluster, newcomer to one, restarted, its state lost. A node without a
- * log waits for its readmission (`mesh/raft/readmission.ts`) and until a peer gives it the operations. Throws when the state is lost and
- * nobody else can have it.
+ * Opens the log, after the steps that `nextStep` requires. It waits for peers as long as it needs them, and throws if
+ * the log or the state is lost and no other node can have it.
  */
 export async function openMemberLog(options: OpenMemberLogOptions): Promise<MemberLog> {
-  const { isFounder, signal, logger, state } = options
+  const { isFounder, hadLog = false, signal } = options
   const disk = openDisk(options)
   let found = await lookInto(disk.storage, options).catch(async (error: unknown) => {
     await disk.storage.close()
     throw error
   })
-  if (isFounder && found.isNew && (options.hadLog || found.applied > 0)) {
-    await disk.storage.close()
-    throw new Error(onlyLogIsLost(options.directory))
-  }
-  // A founder that has operations but lost its log may have others beside it by now.
-  const open = (opened: Disk, leaderHint: NodeId | null = null) =>
-    MemberLog.open({ ...options, leaderHint, voters: isFounder && found.isNew ? [options.id] : [] }, opened)
-  // As at nearly every start: its storage is not read a second time.
-  const mustBeReadmitted = !found.hasLog && !(isFounder && found.isNew)
-  if (!mustBeReadmitted && !found.isUntold && !mustFetch(found, isFounder)) return open(disk)
+  const start: Start = { isFounder, hadLog, lackedVoters: found.lacksVoters }
+  let leader: NodeId | null = null
+  const open = (opened: Disk, isOnlyVoter: boolean) =>
+    MemberLog.open({ ...options, leaderHint: leader, voters: isOnlyVoter ? [options.id] : [] }, opened)
+  let step = nextStep(found, start)
+  // Most starts end here, and read the storage only once. The other steps open the storage themselves.
+  if (step.type === 'open') return open(disk, step.isOnlyVoter)
   await disk.storage.close()
-  const { index, leader } = mustBeReadmitted ? await readmit(options) : { index: 0, leader: null }
-  // Its peers may be on their way to it, when all start at once.
-  let asksLeft = found.isUntold ? maxAsks : 0
+  const fetchFrom = fetcher(options)
+  for (; step.type !== 'open'; step = nextStep(found, start)) {
+    switch (step.type) {
+      case 'readmit': {
+        const readmitted = await readmit(options)
+        start.readmittedAt = readmitted.index
+        leader = readmitted.leader
+        break
+      }
+      case 'fetch':
+        signal?.throwIfAborted()
+        if (await fetchFrom(leader, found)) start.hasFetched = true
+        found = await lookAt(options)
+        break
+      case 'askForVoters':
+        await askForVoters(options, step.attempts)
+        start.hasAsked = true
+        break
+      case 'fail':
+        if (step.lost === 'log') throw new Error(onlyLogIsLost(options.directory))
+        signal?.throwIfAborted()
+        throw new Error(withCause(found, onlyStateIsLost))
+    }
+  }
+  return open(openDisk(options), step.isOnlyVoter)
+}
+
+/** Returns a function that tries once to fetch the state and the operations. If that fails, it pauses and returns false. */
+function fetcher(options: OpenMemberLogOptions): (leader: NodeId | null, found: Found) => Promise<boolean> {
+  const { signal, logger, state } = options
   const backoff = new Backoff(repairBackoff)
-  for (let isSaid = false; found.length < index || mustFetch(found, isFounder); found = await lookAt(options)) {
-    signal?.throwIfAborted()
-    if (found.state === 'lost' && found.isAlone) throw new Error(withCause(found, onlyStateIsLost))
+  let hasFailed = false
+  return async (leader, found) => {
     const { damaged, minApplied } = found
     try {
       const adopted = await state?.adopt(leader, found.state === 'here' ? found.length : undefined, minApplied)
@@ -92,27 +106,26 @@ export async function openMemberLog(options: OpenMemberLogOptions): Promise<Memb
       const length = await fetchOperations({ ...options, stream, applied: adopted ?? found.applied, wanted, damaged })
       for (const operations of damaged) options.damage?.repaired(operations)
       logger.info('operations are fetched', { length })
-      asksLeft = Math.max(asksLeft, asksAfterFetch)
+      return true
     } catch (error) {
       if (error instanceof UpgradeNeeded) throw error
       const detail = { error: (error as Error).message }
-      if (!isSaid && found.state === 'lost') logger.error(withCause(found, stateIsLost), detail)
-      else if (!isSaid) logger.warn('waiting to fetch operations from a peer', detail)
+      if (!hasFailed && found.state === 'lost') logger.error(withCause(found, stateIsLost), detail)
+      else if (!hasFailed) logger.warn('waiting to fetch operations from a peer', detail)
       else if (damaged.length > 0) logger.warn('the damaged data is not repaired yet', detail)
-      isSaid = true
-      // An abort is thrown at the start of the next round.
+      hasFailed = true
+      // An abort is thrown before the next attempt.
       await sleep(damaged.length > 0 ? backoff.nextMs() : fetchPauseMs, undefined, { signal }).catch(() => {})
+      return false
     }
   }
-  await askWhoVotes(options, asksLeft)
-  return open(openDisk(options), leader)
 }
 
 function withCause({ damaged: [first] }: Found, message: string): string {
   return first === undefined ? message : `${first.file} is damaged: ${message}`
 }
 
-/** No Raft log is created until the operations reach the index that this gives, so an interrupted start waits again. */
+/** `mesh/raft/readmission.ts` explains why a node without a Raft log must wait for this. */
 async function readmit(options: OpenMemberLogOptions): Promise<Readmitted> {
   const isLate = (): void => {
     options.logger.warn('this node has no log, and waits until a quorum of the other voters has a leader')
@@ -121,45 +134,25 @@ async function readmit(options: OpenMemberLogOptions): Promise<Readmitted> {
   return await awaitReadmission({ ...options, isLate }).finally(() => options.waitsForQuorum?.(false))
 }
 
-async function askWhoVotes(options: OpenMemberLogOptions, times: number): Promise<void> {
-  for (let left = times; left > 0 && options.askConfiguration !== undefined; left--) {
+async function askForVoters(options: OpenMemberLogOptions, attempts: number): Promise<void> {
+  for (let left = attempts; left > 0 && options.askConfiguration !== undefined; left--) {
     try {
       return await learnVoters(options, await options.askConfiguration())
     } catch (error) {
       options.signal?.throwIfAborted()
       options.logger.debug('no peer has reported the voters', { error: (error as Error).message })
-      if (left > 1) await new Promise((resolve) => setTimeout(resolve, fetchPauseMs))
+      if (left > 1) await sleep(fetchPauseMs)
     }
   }
 }
 
-/** What a node's directory holds of the log, and of the state above it. */
-interface Found {
-  /** No log at all. */
-  isNew: boolean
-  /** It has a Raft log, and so remembers its votes and what it acknowledged. */
-  hasLog: boolean
-  /** The first fetch, interrupted, leaves holes. */
-  isWhole: boolean
-  /** Operations, those that only the Raft log has included. */
-  length: number
-  /** What the state here has applied of them: more, when it was adopted and the operations were still to come. */
-  applied: number
-  /** `none`: the log makes it, or it comes with the first operations. `lost`: what was here is not in the log. */
-  state: 'here' | 'none' | 'lost'
-  /** Damaged operations that the state needs. It is lost if there are any. */
+interface Found extends OnDisk {
+  /** Damaged operations that the state needs. The state is lost if there are any. */
   damaged: DamagedOperations[]
   /** The operations here cannot continue a peer's state that has applied fewer than these. */
   minApplied: number
-  /** The log does not say who takes part. */
-  isUntold: boolean
-  /** With a lost state: nobody else takes part, as far as the log knows. */
-  isAlone: boolean
-}
-
-function mustFetch({ isNew, isWhole, length, applied, state }: Found, isFounder: boolean): boolean {
-  if (state === 'lost') return true
-  return isNew ? !isFounder : !isWhole || length < applied
+  /** The Raft log exists, and names no members. */
+  lacksVoters: boolean
 }
 
 type Place = Pick<
@@ -167,7 +160,7 @@ type Place = Pick<
   'directory' | 'secret' | 'cluster' | 'seed' | 'generation' | 'id' | 'isFounder' | 'logger' | 'damage'
 > & { state?: Pick<AdoptedState, 'applied' | 'required'> }
 
-/** Throws when a state was here and is not, and the log lacks what it was made of. */
+/** Throws if the state is lost, and the log cannot rebuild it. */
 export async function assertStateIsHere(place: Place): Promise<void> {
   const found = await lookAt(place)
   if (found.state === 'lost') throw new Error(withCause(found, onlyStateIsLost))
@@ -188,7 +181,7 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   const isNew = core.length === 0 && !hasLog
   const floor = await floorOf(core)
   const whole = Math.min(firstMissing(core, floor), core.length)
-  // A node that has had a log takes part as far as it is whole; what a feed left behind comes with the next.
+  // A node with a Raft log uses the operations up to the first hole. The next feed brings the rest.
   const isWhole = hasLog || whole === core.length
   const applied = await options.state?.applied()
   const required = applied === undefined ? [] : await options.state!.required()
@@ -211,20 +204,20 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
     damaged,
     minApplied,
     isAlone: isNew,
-    isUntold: false,
+    lacksVoters: false,
   }
   if (!hasLog) return found
   const base = { index: 0, term: 0, configuration: emptyConfiguration }
   const log = await RaftLog.open({ storage, secret, cluster, base })
-  const isUnsaid = membersOf(log.base.configuration).length === 0
-  // Reads all entries: not at each start.
-  const members = state === 'lost' || isUnsaid ? membersOf(await newestConfiguration(log)) : undefined
+  const hasEmptyBase = membersOf(log.base.configuration).length === 0
+  // Finding the newest configuration reads all entries, so an ordinary start skips it.
+  const members = state === 'lost' || hasEmptyBase ? membersOf(await newestConfiguration(log)) : undefined
   const isAlone = `${members}` === options.id
-  // Else the operations begin anew after a state that was adopted, and were still to come.
+  // The operations end before the Raft log begins if a state was adopted, and its operations were not fetched yet.
   const isJoined = whole >= log.base.index
   const length = isJoined ? Math.max(whole, log.lastIndex) : whole
   await log.close()
-  return { ...found, isWhole: isJoined, length, isAlone, isUntold: members?.length === 0 }
+  return { ...found, isWhole: isJoined, length, isAlone, lacksVoters: members?.length === 0 }
 }
 
 interface StateEvidence {
@@ -236,10 +229,7 @@ interface StateEvidence {
   isNewcomer: boolean
 }
 
-/**
- * Operations are cleared only when a state has applied them, and a later generation begins only with one: where those are missing, a
- * state is.
- */
+/** Cleared operations and a later generation both prove that a state existed. If it is absent now, it is lost. */
 function stateOf({ applied, lacksValues, floor, generation, isNewcomer }: StateEvidence): Found['state'] {
   if (applied !== undefined && applied >= floor && !lacksValues) return 'here'
   const wasHere = lacksValues || floor > 0 || generation > firstGeneration
