@@ -217,8 +217,3 @@ export function probeResult(probe: unknown, result: ProbeResults['startup']): 'u
 export function isPastPostStart({ postStart }: PodWorkerState, containerId: string): boolean {
   return (postStart.get(containerId) ?? 'done') === 'done'
 }
-
-/** Whether the pod has volumes that the worker refreshes while it runs. */
-export function hasUpdatedVolumes({ spec }: Pod): boolean {
-  return (spec!.volumes ?? []).some((v) => !(v.emptyDir ?? v.hostPath ?? v.image ?? v.nfs))
-}

@@ -4,14 +4,7 @@ import { Backoff } from '../../../mesh/clock/backoff.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { readUsers } from '../container-config/process-user.ts'
 import { timedStep } from '../metrics/kubelet-metrics.ts'
-import {
-  allContainers,
-  hasUpdatedVolumes,
-  imageVolumePrefix,
-  isAlive,
-  newPodWorkerState,
-  type PodRuntimeState,
-} from '../model/state.ts'
+import { allContainers, imageVolumePrefix, isAlive, newPodWorkerState, type PodRuntimeState } from '../model/state.ts'
 import { isStatic } from '../model/static-pod.ts'
 import { runtimeMessage } from '../runtime/connection.ts'
 import { type KnownPodState, readPodState } from '../runtime/pod-state.ts'
@@ -25,6 +18,13 @@ import { PodExecutor } from './executor.ts'
 import { forgetOldImages } from './plan/image-change.ts'
 import { planPod } from './plan/plan.ts'
 import { lostRunFailure } from './plan/restart.ts'
+import {
+  hasUpdatedVolumes,
+  nextRefresh,
+  type RefreshAction,
+  type RefreshEvent,
+  type VolumeRefresh,
+} from './plan/volume-refresh.ts'
 import { type PodNeighbors, PodResizer } from './resize/pod-resizer.ts'
 import { StaticRecord } from './status/static-record.ts'
 import { podStatus, type StatusInput } from './status/status.ts'
@@ -62,7 +62,7 @@ export class PodWorker {
   #run: Promise<void> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
   readonly #backoff = new Backoff(syncBackoff)
-  #refreshAtMs = 0
+  #refresh: VolumeRefresh = { state: 'unscheduled' }
 
   constructor(
     parts: WorkerContext,
@@ -108,7 +108,7 @@ export class PodWorker {
     return this.#writer.pod
   }
 
-  /** As last read. */
+  /** The runtime's state at the last read. */
   get runtime(): PodRuntimeState {
     return this.#runtime
   }
@@ -125,7 +125,7 @@ export class PodWorker {
     return this.#gone
   }
 
-  /** As last read; undefined before the first read. */
+  /** Whether a sandbox or a container ran at the last read. Undefined before the first read. */
   get isRunning(): boolean | undefined {
     const { sandboxes, containers } = this.#runtime
     return this.#runtime === unread ? undefined : sandboxes.some(({ ready }) => ready) || containers.some(isAlive)
@@ -151,7 +151,7 @@ export class PodWorker {
 
   /** Called when a source of the pod's volumes has changed. */
   refreshVolumes(): void {
-    this.#refreshAtMs = 1
+    this.#advanceRefresh({ type: 'sourceChanged' })
     this.wake()
   }
 
@@ -294,9 +294,8 @@ export class PodWorker {
     // Reserves the ports of a pod that was running before the agent started.
     if (this.#runtime.sandboxes[0]?.ready) this.#parts.hostPorts.take(this.pod)
     this.#syncProbes()
-    if (this.#refreshAtMs === 1 && this.memory.volumes.state === 'failed') {
-      this.memory.volumes.retryAtMs = this.#refreshAtMs = 0
-    }
+    if (this.memory.volumes.state === 'failed' && this.#advanceRefresh({ type: 'setUpFailed' }) === 'retrySetUp')
+      this.memory.volumes.retryAtMs = 0
     const plan = this.#plan()
     this.#writeStatus(plan.stage)
     // The final status must be in the API before its evidence is removed.
@@ -309,14 +308,19 @@ export class PodWorker {
     const nowMs = clock.nowMs()
     let wakeAtMs = plan.wakeAtMs ?? Number.POSITIVE_INFINITY
     if (this.memory.volumes.state === 'ready' && plan.stage === 'running' && hasUpdatedVolumes(this.pod)) {
-      if (this.#refreshAtMs === 0) this.#refreshAtMs = nowMs + msUntilNextTick(volumeRefreshMs)
-      else if (nowMs >= this.#refreshAtMs) {
-        this.#refreshAtMs = nowMs + msUntilNextTick(volumeRefreshMs)
+      const nextAtMs = nowMs + msUntilNextTick(volumeRefreshMs)
+      if (this.#advanceRefresh({ type: 'running', nowMs, nextAtMs }) === 'refresh')
         await this.#executor.refreshVolumes()
-      }
-      wakeAtMs = Math.min(wakeAtMs, this.#refreshAtMs)
+      // A source may have changed again during the refresh.
+      wakeAtMs = Math.min(wakeAtMs, this.#refresh.state === 'scheduled' ? this.#refresh.atMs : nowMs)
     }
     if (Number.isFinite(wakeAtMs)) this.#wakeIn(Math.min(wakeAtMs - nowMs, 3600_000), plan.wakeAtMs === undefined)
+  }
+
+  #advanceRefresh(event: RefreshEvent): RefreshAction | undefined {
+    const { next, action } = nextRefresh(this.#refresh, event)
+    this.#refresh = next
+    return action
   }
 
   #plan() {
