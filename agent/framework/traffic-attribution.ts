@@ -31,8 +31,7 @@ const readTimeoutMs = 1000
 
 export class TrafficAttribution {
   readonly bulk = new BulkTransfers()
-  /** Reads the kernel's counters. Called just before `transferPurpose` may change. */
-  readCounters: (() => Promise<unknown>) | undefined
+  #readCounters: (() => Promise<unknown>) | undefined
   /** At most one entry per peer and purpose. */
   #carried = new Map<string, Carried>()
   readonly #transfers = { images: 0, backups: 0 }
@@ -43,9 +42,17 @@ export class TrafficAttribution {
     return this.#transfers.backups > 0 ? 'backups' : undefined
   }
 
+  /** Calls `readCounters` just before `transferPurpose` may change, until the returned function is called. */
+  beforePurposeChanges(readCounters: () => Promise<unknown>): () => void {
+    this.#readCounters = readCounters
+    return () => {
+      this.#readCounters = undefined
+    }
+  }
+
   transfers(purpose: TransferPurpose): RunTransfer {
     const read = () =>
-      within(readTimeoutMs, this.readCounters?.() ?? Promise.resolve(), () => new Error('late')).catch(() => {
+      within(readTimeoutMs, this.#readCounters?.() ?? Promise.resolve(), () => new Error('late')).catch(() => {
         // Some bytes get the wrong purpose, which is no reason to fail the transfer.
       })
     return async (transfer) => {

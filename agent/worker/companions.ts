@@ -61,8 +61,7 @@ export function keepWeighed({ cgroups, allocatable, log }: WorkerContext, podWor
   weigh()
 }
 
-function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext, podWorkers: PodWorkers): Companion {
-  drivers.wake = (uid) => podWorkers.get(uid)?.refreshVolumes()
+function volumeDrivers({ volumes: { drivers }, plugins }: WorkerContext): Companion {
   plugins.handle('CSIPlugin', async (plugin) => (await drivers.csi()).register(plugin))
   return { start() {}, stop: () => drivers.stop() }
 }
@@ -100,11 +99,7 @@ export function imageRepair(
   const repaired = () => {
     for (const podWorker of podWorkers.all()) podWorker.wake()
   }
-  const repair = new ImageRepair({ ...parts, database, runtime, integrity, repaired })
-  parts.startFailed = (imageId) => repair.suspect(imageId)
-  parts.images.onAdded = () => void repair.record()
-  parts.pullRecords.onNoLongerImported = parts.images.onAdded
-  return repair
+  return new ImageRepair({ ...parts, database, runtime, integrity, repaired })
 }
 
 function unusedImages(images: ImageGarbageCollector, { dataDirectory, limits }: WorkerOptions): SpaceHolder {
@@ -181,7 +176,7 @@ export function companions(
   })
   return [
     events,
-    volumeDrivers(parts, podWorkers),
+    volumeDrivers(parts),
     parts.plugins,
     parts.hardware,
     new SourceWatch(client, volumeSourceChanged, log, () => {

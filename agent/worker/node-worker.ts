@@ -57,13 +57,13 @@ export class NodeWorker implements Worker {
   readonly prefetcher: ImagePrefetcher
   readonly volumeUsers: VolumeUsers
   readonly replicatedUsers: ReplicatedUsers
+  /** Absent with an external runtime. */
+  readonly repair: ImageRepair | undefined
+  readonly eviction: EvictionManager
   readonly #given: NodeWorkerDependencies
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
-  /** Absent with an external runtime. */
-  readonly #repair: ImageRepair | undefined
-  readonly #eviction: EvictionManager
   readonly #earlyPurges: EarlyPurges
   readonly #logRotation: LogRotation
   readonly #localPath: LocalVolumes
@@ -101,12 +101,12 @@ export class NodeWorker implements Worker {
     this.replicatedUsers = replicatedUsers(parts, () => this.pods, thresholdsOf(options), diskSpace, this.#staticPods)
     const pages = new StatsEndpoints(parts, this.#podWorkers, podInformer, dataDirectory)
     this.prefetcher = neighbourImages(parts, options, podInformer, diskSpace, refresh)
-    this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.#repair)
-    this.#repair = imageRepair(given, this.#podWorkers, this.#images)
+    this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.repair)
+    this.repair = imageRepair(given, this.#podWorkers, this.#images)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
     this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), { ...parts, earlyPurges })
     this.trash = this.#localPath.trash
-    this.#eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath, diskSpace)
+    this.eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath, diskSpace)
     this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, parts.logs, options.log, options.limits)
     const execs = new ExecRecords(runtime.connection, stateDirectory, options.log)
     this.#companions = [
@@ -117,8 +117,8 @@ export class NodeWorker implements Worker {
       ...(options.isEdge ? [] : [this.prefetcher]),
       this.#logRotation,
       this.#images,
-      this.#eviction,
-      ...companions(given, this.#podWorkers, this.#repair),
+      this.eviction,
+      ...companions(given, this.#podWorkers, this.repair),
     ]
     this.podStreams = {
       ...localPodStreams(runtime.connection, this.#podWorkers, { execs, clock: options.clock }),
@@ -135,9 +135,9 @@ export class NodeWorker implements Worker {
     const pauseLoaded = loadPauseImage(runtime)
     // It may reject before it is awaited below, where the error fails the start.
     pauseLoaded.catch(() => {})
-    await this.#repair?.restore()
+    await this.repair?.restore()
     await this.#imports.loadFolder(signal)
-    await this.#repair?.record()
+    await this.repair?.record()
     signal.throwIfAborted()
     keepWeighed(parts, this.#podWorkers)
     for (const companion of this.#companions) companion.start()
@@ -167,7 +167,7 @@ export class NodeWorker implements Worker {
     await this.#images.beforeImport(file)
     // Other sites find the images through the Node's status.
     const names = await this.#imports.import(file).finally(() => this.#given.registration.refresh())
-    await this.#repair?.verifyImported(names)
+    await this.repair?.verifyImported(names)
     return names
   }
 
@@ -217,8 +217,8 @@ export class NodeWorker implements Worker {
       this.#staticPods,
       this.#shutdown,
       this.#images.integrity,
-      this.#repair,
-      this.#eviction,
+      this.repair,
+      this.eviction,
       this.#earlyPurges,
       this.#logRotation,
       this.prefetcher,
@@ -240,7 +240,7 @@ export class NodeWorker implements Worker {
     this.#stopping.abort(new Error('the worker was stopped'))
     podInformer.stop()
     serviceInformer.stop()
-    const begun = [this.#staticPods, this.#podWorkers, registration, this.#repair, ...this.#companions]
+    const begun = [this.#staticPods, this.#podWorkers, registration, this.repair, ...this.#companions]
     const ends = begun.map((part) => part?.stop())
     const ended = Promise.all(ends).then(() => parts.events.flushed())
     await Promise.race([ended, Bun.sleep(stopPatienceMs)])

@@ -6,11 +6,12 @@ import type { OpenRuntime } from './runtime/open-runtime.ts'
 import type { WorkerOptions } from './worker-options.ts'
 
 /** Sharing and the download limit need the embedded containerd. */
-export function openImages(runtime: OpenRuntime, options: WorkerOptions): Images {
+export function openImages(runtime: OpenRuntime, options: WorkerOptions, onAdded: () => void): Images {
   const { connection, registry, containerd, facts, toolsImage } = runtime
   const { imagePeers: peers, runPull, bulk, clock, log } = options
   const pacing = containerd && bulk && new PullPacing(containerd, bulk, log)
-  if (!containerd || !peers) return new Images(connection, registry, clock, log, { runPull, bulk, pacing, toolsImage })
+  const transfers = { runPull, bulk, pacing, toolsImage, onAdded }
+  if (!containerd || !peers) return new Images(connection, registry, clock, log, transfers)
   const state = new ImageSharing({ ...options, peers, connection, snapshotter: facts.snapshotter })
   options.offerImages?.(state)
   const sharing: SharedImages = {
@@ -18,5 +19,5 @@ export function openImages(runtime: OpenRuntime, options: WorkerOptions): Images
     imported: (image, isReload) => state.imported(image, isReload),
     discardLayers: () => state.discardLayers(),
   }
-  return new Images(connection, registry, clock, log, { runPull, bulk, pacing, sharing, toolsImage })
+  return new Images(connection, registry, clock, log, { ...transfers, sharing })
 }

@@ -59,10 +59,11 @@ export async function startWorker(options: WorkerOptions): Promise<Worker> {
   for (const directory of [dataDirectory, stateDirectory]) mkdirSync(directory, { recursive: true, mode: 0o700 })
   const facts = readHostCapabilities(dataDirectory)
   const cgroups = new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), options.log)
-  const database = new DatabaseRepair({ ...options, dataDirectory, stateDirectory, cgroups })
+  let worker: NodeWorker | undefined
+  const onSetAside = () => worker?.repair?.beforeSetAside()
+  const database = new DatabaseRepair({ ...options, dataDirectory, stateDirectory, cgroups, onSetAside })
   const runtime = await openRuntime(options, dataDirectory, stateDirectory, facts, database)
   const aborted = untilAborted(options.signal)
-  let worker: NodeWorker | undefined
   try {
     if (runtime.containerd && !options.cgroupRoot) linkRuntimeSocket(stateDirectory)
     const asked = runtime.connection.runtime.version({}, { timeoutMs: 15_000 })
@@ -126,7 +127,8 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
   })
   const serviceInformer = createInformer(client, services, { log })
   const podInformer = createInformer(client, pods, { log, fieldSelector: `spec.nodeName=${nodeName}` })
-  const images = openImages(runtime, options)
+  const recordImages = (): void => void worker.repair?.record()
+  const images = openImages(runtime, options, recordImages)
   const kubelet = new KubeletDirectory(dataDirectory, options.cgroupRoot ? undefined : kubeletPath)
   const plugins = new PluginRegistry(kubelet, log)
   const events = new EventRecorder(client, clock, log)
@@ -160,6 +162,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
       connection,
       log,
       nodeCredentials(options, kubelet, runtime),
+      recordImages,
     ),
     cgroups: new PodCgroups(facts, options.cgroupRoot ?? '', runtimeSocketOf(options, stateDirectory), log, (pod) =>
       hardware.hasOwnCpus(pod),
@@ -181,6 +184,7 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
       log,
       tokens: new ServiceAccountTokens(client, clock),
       images: runtime.snapshotter ? new ImageMounts(connection, runtime.snapshotter) : undefined,
+      wake: (uid) => worker.pods.find((one) => one.uid === uid)?.refreshVolumes(),
       runningPods: () => worker.pods.filter(isInService).map(({ pod }) => pod),
     }),
     events,
@@ -194,7 +198,8 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     hostPorts: new HostPorts(),
     memoryCapacityBytes: machine.memoryBytes,
     allocatable: () => hardware.allocatable(),
-    pressure: { conditions: [] },
+    pressure: { conditions: [], refusal: (pod) => worker.eviction.refusal(pod) },
+    startFailed: (imageId) => worker.repair?.suspect(imageId),
     services: () => serviceInformer.list(),
     podStatus: options.podStatus ?? (() => {}),
     containerCrashed: options.containerCrashed,

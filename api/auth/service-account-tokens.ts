@@ -62,12 +62,17 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #issuer: string
   readonly #clock: Clock
   readonly #view: ClusterView
-  /** The state of the site's branch while one is open. Pods that were created there are not in main yet. */
-  branchView: () => ClusterView | undefined = () => undefined
   #verified = new Map<string, Verified>()
   #uses = { valid: 0, stale: 0 }
 
-  constructor(keys: TokenKeys, issuer: string, clock: Clock, view: ClusterView) {
+  constructor(
+    keys: TokenKeys,
+    issuer: string,
+    clock: Clock,
+    view: ClusterView,
+    /** The state of the site's branch while one is open. Pods that were created there are not in main yet. */
+    private readonly branchView?: () => ClusterView | undefined,
+  ) {
     this.#keys = keys
     this.#issuer = issuer
     this.#clock = clock
@@ -208,7 +213,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const findIn = (view?: ClusterView) => view?.get(resource, namespace, named.name)?.object
     const onMain = findIn(this.#view)
     // Main may have another pod of the same name, which the branch has replaced.
-    const found = resource === pods && onMain?.metadata.uid !== named.uid ? findIn(this.branchView()) : onMain
+    const found = resource === pods && onMain?.metadata.uid !== named.uid ? findIn(this.branchView?.()) : onMain
     const gone = 'service account token has been invalidated'
     if (!found || (named.uid !== undefined && found.metadata.uid !== named.uid)) throw unauthorized(gone)
     const { deletionTimestamp } = found.metadata

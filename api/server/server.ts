@@ -220,8 +220,13 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   const issuer = options.issuer ?? 'https://kubernetes.default.svc.cluster.local'
   const view = api.registry.view()
   const external = options.externalAuthentication
-  const tokens = new ServiceAccountTokens(options.serviceAccountKeys, issuer, clock, view)
-  tokens.branchView = () => options.site?.branchView
+  const tokens = new ServiceAccountTokens(
+    options.serviceAccountKeys,
+    issuer,
+    clock,
+    view,
+    () => options.site?.branchView,
+  )
   const authorizer = new NodeAuthorizer(view, new RbacAuthorizer(rbacSource(api.registry)), api.registry.edgeConfigMaps)
   const withAccounts = options.serviceAccountAdmission ?? true
   const plugins = admissionPlugins(api.registry, authorizer, withAccounts, log.child('admission'))

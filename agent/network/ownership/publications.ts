@@ -28,16 +28,21 @@ export interface PublishedRoute {
 export class Publications {
   announcements: readonly Announcement[] = []
   routes: readonly PublishedRoute[] = []
-  changed: () => void = () => {}
+  readonly #listeners = new Set<() => void>()
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
 
   setAnnouncements(announcements: readonly Announcement[]): void {
     if (Bun.deepEquals(announcements, this.announcements)) return
     this.announcements = announcements
-    this.changed()
+    for (const listener of this.#listeners) listener()
   }
 
   setRoutes(routes: readonly PublishedRoute[]): void {
     this.routes = routes
-    this.changed()
+    for (const listener of this.#listeners) listener()
   }
 }

@@ -1,4 +1,5 @@
 import { nodes } from '../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../mesh/clock/deadline.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
@@ -79,7 +80,11 @@ export class EvictionManager {
   constructor(options: EvictionManagerOptions) {
     this.#options = options
     this.#oversized = new OversizedVolumes(options.volumes ?? (() => []), options.dataDirectory)
-    options.parts.pressure.refusal = (pod) => this.#oversized.refusal(pod)
+  }
+
+  /** Why this pod must not start, although others may. */
+  refusal(pod: Pod): string | undefined {
+    return this.#oversized.refusal(pod)
   }
 
   get warnings(): Warning[] {

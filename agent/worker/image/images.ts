@@ -50,6 +50,8 @@ export interface ImageTransfers {
   pacing?: PullPacing
   sharing?: SharedImages
   toolsImage?: () => ServedImage
+  /** Called when the runtime has gained an image. */
+  onAdded?(): void
 }
 
 /** A pull under way. */
@@ -71,8 +73,6 @@ declare module '../../framework/status.ts' {
 export class Images {
   readonly leases: PullLeases
   readonly transfers: ImageTransfers
-  /** Called when the runtime has gained an image. */
-  onAdded: (() => void) | undefined
   #pause: PromiseWithResolvers<void> | undefined
   readonly #connection: RuntimeConnection
   /** Undefined with an external runtime. */
@@ -222,7 +222,7 @@ export class Images {
     try {
       const request = { image: { image: name }, auth }
       const { imageRef } = await this.#connection.images.pullImage(request, options)
-      this.onAdded?.()
+      this.transfers.onAdded?.()
       return imageRef
     } catch (error) {
       const message = runtimeMessage(error)

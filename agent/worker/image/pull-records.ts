@@ -35,8 +35,6 @@ interface Saved extends Remembered {
  * empty, so that images keep working.
  */
 export class PullRecords {
-  /** Called when a pull has shown that a registry has an imported image. */
-  onNoLongerImported: (() => void) | undefined
   /** The file was missing or damaged, so it is unknown which of the runtime's images were imported. */
   readonly wasLost: boolean
   readonly #file: string
@@ -52,7 +50,14 @@ export class PullRecords {
   #awaitedIds: readonly string[] = []
   #saved: Promise<void> = Promise.resolve()
 
-  constructor(file: string, connection: RuntimeConnection, log: Logger, nodeCredentials?: NodeCredentials) {
+  constructor(
+    file: string,
+    connection: RuntimeConnection,
+    log: Logger,
+    nodeCredentials?: NodeCredentials,
+    /** Called when a pull has shown that a registry has an imported image. */
+    private readonly onNoLongerImported?: () => void,
+  ) {
     this.#nodeCredentials = nodeCredentials
     this.#file = file
     this.#connection = connection

@@ -139,7 +139,7 @@ export class PodExecutor {
   async #createSandbox(attempt: number): Promise<void> {
     const { parts, pod, memory } = this.#context
     try {
-      const refusal = parts.pressure.refusal?.(pod)
+      const refusal = parts.pressure.refusal(pod)
       if (refusal !== undefined) throw new HardwareUnavailableError('VolumeFillsDisk', refusal)
       const { runtime } = parts.connection
       const { features } = await runtime.status({}, { timeoutMs: 10_000 })
@@ -188,7 +188,7 @@ export class PodExecutor {
       const delayMs = nextBackoffMs({ firstMs: firstRetryMs, maxMs: maxRetryMs }, memory.sandboxFailure?.delayMs)
       const isOfRuntime = !(error instanceof RejectionError || error instanceof HardwareUnavailableError)
       if (isOfRuntime) countFailedStart(pod)
-      if (isOfRuntime) parts.startFailed?.()
+      if (isOfRuntime) parts.startFailed()
       const isForHardware = error instanceof HardwareUnavailableError
       memory.sandboxFailure = { message, delayMs, retryAtMs: parts.clock.nowMs() + delayMs, isForHardware, isOfRuntime }
       if (isForHardware) return this.#context.event('Warning', error.reason, message)
@@ -228,7 +228,7 @@ export class PodExecutor {
       runPostStart(this.#context, container, id, sandbox.ips[0])
     } catch (error) {
       if (!(error instanceof StartError)) throw error
-      if (error.reason !== 'CreateContainerConfigError') parts.startFailed?.(image.imageRef)
+      if (error.reason !== 'CreateContainerConfigError') parts.startFailed(image.imageRef)
       if (attempt === 0 && !memory.failures.has(container.name)) countFailedStart(pod)
       // Waiting for a device is no crash: it starts as soon as that is plugged in again.
       if (error.reason === 'CreateContainerConfigError' && parts.hardware.holdings.all.has(pod.metadata!.uid!)) {

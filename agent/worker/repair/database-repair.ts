@@ -17,14 +17,14 @@ export interface DatabaseRepairOptions {
   cgroups: PodCgroups
   clock: Clock
   log: Logger
+  /** Called before containerd's directory is replaced. */
+  onSetAside(): void
 }
 
 /** Sets containerd's root directory aside if a database in it is damaged. `ImageRepair` then restores the images from there. */
 export class DatabaseRepair implements LaunchChecks {
   readonly root: string
   readonly repairs: RepairLog
-  /** Called before the directory is replaced. */
-  onSetAside: (() => void) | undefined
   readonly #options: DatabaseRepairOptions
   readonly #savedFolder: string
 
@@ -76,7 +76,7 @@ export class DatabaseRepair implements LaunchChecks {
     await this.repairs.add(damage)
     const directory = this.nextSavedDirectory()
     log.error('rebuilding the container runtime; all containers start again', { damage, directory })
-    this.onSetAside?.()
+    this.#options.onSetAside()
     renameSync(this.root, directory)
     await syncDirectory(dataDirectory)
   }

@@ -77,11 +77,6 @@ export class ImageRepair {
   constructor(options: ImageRepairOptions) {
     this.#options = options
     this.#records = new ImageRecords(options.database.root)
-    options.database.onSetAside = () => {
-      this.#records = new ImageRecords(options.database.root)
-      this.#isSetAside = true
-      options.images.pause()
-    }
   }
 
   get warnings(): Warning[] {
@@ -97,6 +92,13 @@ export class ImageRepair {
   async stop(): Promise<void> {
     this.#stopping.abort(new Error('the worker was stopped'))
     await Promise.all([this.#checker.stop(), this.#retrier.stop()])
+  }
+
+  /** To be called before containerd's directory is set aside. Images stay paused until the next `restore`. */
+  beforeSetAside(): void {
+    this.#records = new ImageRecords(this.#options.database.root)
+    this.#isSetAside = true
+    this.#options.images.pause()
   }
 
   /** To be called after each start of containerd, before anything else uses its images. Rejects only after `stop`. */

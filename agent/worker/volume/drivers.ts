@@ -12,8 +12,6 @@ import { ShareMounts } from './share-mounts.ts'
 
 /** The providers of external volumes. Each is loaded and started on first use, because most nodes need none. */
 export class VolumeDrivers {
-  /** Has a pod look at its volumes again. */
-  wake: (uid: string) => void = () => {}
   readonly replicated: ReplicatedMounts
   readonly shares: ShareMounts
   readonly layout: KubeletLayout
@@ -31,14 +29,16 @@ export class VolumeDrivers {
 
   csi(): Promise<Csi> {
     if (this.#isStopped) throw new Error('the worker was stopped')
-    this.#csi ??= import('./csi/csi.ts').then(({ startCsi }) => startCsi(this.#options, (uid) => this.wake(uid)))
+    this.#csi ??= import('./csi/csi.ts').then(({ startCsi }) =>
+      startCsi(this.#options, (uid) => this.#options.wake?.(uid)),
+    )
     return this.#csi
   }
 
   certificates(): Promise<PodCertificates> {
     if (this.#isStopped) throw new Error('the worker was stopped')
     this.#certificates ??= import('./certificate/pod-certificates.ts').then(
-      ({ PodCertificates }) => new PodCertificates(this.#options, (uid) => this.wake(uid)),
+      ({ PodCertificates }) => new PodCertificates(this.#options, (uid) => this.#options.wake?.(uid)),
     )
     return this.#certificates
   }

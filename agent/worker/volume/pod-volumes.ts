@@ -4,6 +4,7 @@ import { dirname, join, relative } from 'node:path'
 import { volumeDriver } from '../../../api/object/volume-kind.ts'
 import type {
   NFSVolumeSource,
+  PersistentVolume,
   Pod,
   ProjectedVolumeSource,
   Volume,
@@ -27,22 +28,22 @@ import { hostPathVolume, prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
 import { missingFolderAdvice } from './local-path/warnings.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
-import { mountOwnVolume, mountServedVolume } from './own-volumes.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
 import { onlyUser } from './projected/file-owner.ts'
 import { WrittenContent } from './projected/written-content.ts'
+import { remoteFiles } from './remote-files.ts'
 import { applyFsGroupOnce } from './volume-group.ts'
 import { forgetMounts, timedMount } from './volume-metrics.ts'
 
 export interface PodVolumesOptions extends DriverOptions {
-  /** Absent: the runtime's images cannot be mounted. */
+  /** Undefined if the runtime's images cannot be mounted. */
   images?: ImageMounts
   /** The pods that have a running container and are not terminating. */
   runningPods?(): Pod[]
 }
 
-/** Below a pod's folder: holds a mount for each volume that is an image. */
+/** The folder in a pod's folder that has a mount for each image volume. */
 const imagesFolder = 'image-volumes'
 const imageKey = (uid: string, name: string) => `skein-volume/${uid}/${name}`
 
@@ -54,7 +55,7 @@ export class PodVolumes {
   readonly drivers: VolumeDrivers
   readonly devices: LocalDevices
   readonly #options: PodVolumesOptions
-  /** Resolved: what is mounted in it is found by the path that the kernel knows. */
+  /** Its path has no symbolic links, so that it matches the kernel's list of mounts. */
   readonly #own: OwnDirectory
   readonly #written = new WrittenContent()
 
@@ -66,7 +67,7 @@ export class PodVolumes {
     this.#own = new OwnDirectory(options.directory)
   }
 
-  /** Holds one folder a pod uid. */
+  /** Contains one folder for each pod UID. */
   get directory(): string {
     return this.#own.path
   }
@@ -75,15 +76,15 @@ export class PodVolumes {
     return join(this.#own.path, uid)
   }
 
-  /** Where a volume lies that is made for its pod alone. */
+  /** The folder of a volume that belongs to one pod, such as an emptyDir. */
   directoryOfVolume(uid: string, name: string): string {
     return join(this.directoryOf(uid), 'volumes', name)
   }
 
   /**
-   * Makes what is missing and updates what comes from the API; done again later, it only updates. Throws when an
-   * object that a volume names is not there (VolumeContentError), or of a kind that this node does not offer.
-   * @param images that are here, by the names of their volumes; not needed for what is mounted already
+   * Creates the missing volumes, and updates those whose content comes from the API. Throws VolumeContentError if a
+   * volume names a missing object, or has a type that this node does not support.
+   * @param images the images on this node by volume name; mounted images may be left out
    * @param isRefresh the volumes are set up, so content that was written recently is not compared with the disk again
    */
   async prepare(
@@ -114,14 +115,14 @@ export class PodVolumes {
         throw new VolumeContentError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`)
       }
     })
-    // All of them end before it is done again, or the pod's folder is removed.
+    // Every volume must finish before the next attempt begins, or the pod's folder is removed.
     const results = await Promise.allSettled(prepared)
     const failed = results.find((result) => result.status === 'rejected')
     if (failed !== undefined) throw failed.reason
     return new Map(await Promise.all(prepared))
   }
 
-  /** Whether the image of such a volume is mounted already. */
+  /** Whether this image volume is already mounted. */
   hasImage(uid: string, name: string): boolean {
     const path = join(this.directoryOf(uid), imagesFolder, name)
     return existsSync(path) && isMountPoint(path)
@@ -142,7 +143,11 @@ export class PodVolumes {
   async #prepareVolume(pod: Pod, volume: Volume, fields: FieldContext, sources: VolumeSources): Promise<VolumePath> {
     const directory = this.directoryOfVolume(pod.metadata!.uid!, volume.name)
     const served = servedVolumeOf(pod)
-    if (served) return mountServedVolume(this.drivers, pod, served)
+    if (served) {
+      // The file server of a shared volume has no PVC.
+      const spec = { csi: { driver: volumeDriver, volumeHandle: served } }
+      return this.drivers.replicated.mount(pod.metadata!.uid!, { metadata: { name: served }, spec }, false)
+    }
     if (volume.hostPath) return hostPathVolume(volume.hostPath, this.#options.kubelet)
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
     if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
@@ -219,7 +224,7 @@ export class PodVolumes {
         own = await this.#dataFiles(pod, sources, 'secret', { ...secret, name: secret.name ?? '', defaultMode })
       else if (downwardAPI) own = downwardFiles(pod, downwardAPI.items ?? [], defaultMode, fields)
       else {
-        // Nobody else needs to read them where it is known who does.
+        // If the pod's user or group is known, nobody else needs to read the credentials.
         const uid = onlyUser(pod)
         const mode = uid !== undefined || pod.spec!.securityContext?.fsGroup !== undefined ? 0o600 : defaultMode
         if (source.serviceAccountToken) await this.#options.tokens.followCa(pod, sources)
@@ -231,7 +236,7 @@ export class PodVolumes {
     return [...files.values()]
   }
 
-  /** None for a source that is empty, as those are of which an earlier release has dropped the field. */
+  /** Returns no files for an empty source. A source is empty if an earlier release has dropped its field. */
   async #credentials(
     pod: Pod,
     id: string,
@@ -258,7 +263,7 @@ export class PodVolumes {
     // A pod may name one claim twice, and it is mounted once.
     const isReadOnly = !isWritten || (csi ?? nfs)?.readOnly === true
     if (csi?.driver === volumeDriver) {
-      const mounted = await mountOwnVolume(this.drivers, pod, volume, isReadOnly, this.directory, this.#options)
+      const mounted = await this.#mountReplicated(pod, volume, isReadOnly)
       return { ...mounted, readOnly: readOnly || mounted.readOnly }
     }
     if (csi) {
@@ -284,7 +289,7 @@ export class PodVolumes {
         prepareHostPath(path, 'Directory')
         this.drivers.layout.addLocalVolume(pod.metadata!.uid!, name, path)
       }
-      if (!readOnly) await this.#giveToGroup(pod, name, path)
+      if (!readOnly) await applyFsGroupOnce(pod, { name, path }, this.directory, this.#options)
       return { path, readOnly }
     }
     throw new Error(`persistent volume ${name} is of a type that has no built-in support: use its CSI driver`)
@@ -297,8 +302,20 @@ export class PodVolumes {
     return { path, readOnly, isRemote: true }
   }
 
-  #giveToGroup(pod: Pod, name: string, path: string): Promise<void> {
-    return applyFsGroupOnce(pod, { name, path }, this.directory, this.#options)
+  /** Mounts a `copied` or `mirrored` volume: directly, or over NFS if it is shared. */
+  async #mountReplicated(pod: Pod, volume: PersistentVolume, isReadOnly: boolean): Promise<VolumePath> {
+    const { shares, replicated } = this.drivers
+    const [uid, name] = [pod.metadata!.uid!, volume.metadata!.name!]
+    // A pod keeps the kind of mount that it has.
+    const isShared =
+      shares.has(uid, name) || (shares.provider?.isShared(name) && !replicated.podsOf(name).includes(uid))
+    const mounted = await (isShared ? shares : replicated).mount(uid, volume, isReadOnly)
+    if (mounted.readOnly) return mounted
+    const [remote, users] = isShared
+      ? [remoteFiles, { ...this.#options, runningPods: () => shares.provider?.runningClients(name) ?? [] }]
+      : [undefined, this.#options]
+    await applyFsGroupOnce(pod, { name, path: mounted.path, remote }, this.directory, users)
+    return mounted
   }
 
   /** Unmounts and removes everything of a pod. Nothing is removed while a mount below remains. */
@@ -310,7 +327,7 @@ export class PodVolumes {
     unmountBelow([directory])
     const left = mountsBelow([directory])
     if (left.length > 0) throw new Error(`${left[0]} cannot be unmounted`)
-    // After the subPaths in them, and while the pod's folder says what there is to give back.
+    // The drivers come after the subPath mounts, and before the removal of the folder that has their records.
     await this.drivers.release(uid)
     const images = await readdir(join(directory, imagesFolder)).catch(() => [])
     for (const name of images) await this.#options.images?.release(imageKey(uid, name))
@@ -318,7 +335,7 @@ export class PodVolumes {
     this.#options.tokens.forget(uid)
   }
 
-  /** Uids of pods that have a folder here. */
+  /** The UIDs of the pods that have a folder here. */
   async podUids(): Promise<string[]> {
     return readdir(this.#own.path).catch(() => [])
   }

@@ -73,12 +73,17 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
   const { clock } = mesh.consensus
   let keeper: SnapshotScheduler | undefined
+  const statusListeners = new Set<() => void>()
   const snapshots: SnapshotFeed = {
     get destinations() {
       return settings.own
     },
     credentialsFile,
     status: () => keeper?.status.snapshots,
+    onStatus(listener) {
+      statusListeners.add(listener)
+      return () => statusListeners.delete(listener)
+    },
   }
   const structure = new StructureWatch({
     client,
@@ -111,7 +116,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
       readSchedule: () => confirmedSchedule(client),
       recording: () => structure.recording(),
       reported() {
-        snapshots.onStatus?.()
+        for (const listener of statusListeners) listener()
         structure.reconciler.wake()
       },
     })
@@ -133,7 +138,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   })
   settings.onSettings(() => {
     reconciler.wake()
-    snapshots.onStatus?.()
+    for (const listener of statusListeners) listener()
   })
   const changed = () => {
     writer.wakeAfter(rank() * writeDelayMs)

@@ -26,6 +26,7 @@ export class AddressObserver implements AddressStates {
   readonly #listeners = new Set<() => void>()
   readonly #loadBalancers = new Set<string>()
   readonly #reconciler: Reconciler
+  readonly #unfollow: () => void
   #backends = new Set<string>()
   #states: readonly AddressState[] = []
 
@@ -38,7 +39,7 @@ export class AddressObserver implements AddressStates {
       retry: 10_000,
       cooldownMs: (durationMs) => Math.max(200, 20 * durationMs),
     })
-    access.publications.changed = () => this.#reconciler.wake()
+    this.#unfollow = access.publications.onChange(() => this.#reconciler.wake())
     access.followProxy(() => this.#reconciler.wake())
     access.followServices((key) => {
       const isLoadBalancer = access.service(key)?.spec?.type === 'LoadBalancer'
@@ -74,6 +75,7 @@ export class AddressObserver implements AddressStates {
   }
 
   stop(): Promise<void> {
+    this.#unfollow()
     return this.#reconciler.stop()
   }
 

@@ -23,13 +23,13 @@ export class IngressWatch {
 
   constructor(options: IngressOptions) {
     this.#options = options
-    this.#objects = new WatchedObjects(options.client, options.network.slices, options.log)
+    this.#objects = new WatchedObjects(options.client, options.network.slices, options.log, (ref, object, before) => {
+      if (this.proxy) this.proxy.objectChanged(ref, object, before)
+      else this.#looking ??= this.#look()
+    })
     this.#objects.follow(ingresses)
     this.#objects.follow(ingressclasses)
     this.#objects.followCustom(gatewayclasses, gateways, ...ingressRouteKinds)
-    this.#objects.changed = () => {
-      this.#looking ??= this.#look()
-    }
     this.#looking = this.#look()
   }
 

@@ -43,7 +43,7 @@ import { Unloadable } from './unloadable.ts'
 import { ingressFailed, ingressPortTaken, proxyHung, routeRefused } from './warnings.ts'
 import { ExternalNames, type LookUp } from './watch/external-names.ts'
 import { pacing } from './watch/pacing.ts'
-import { tlsSecrets, type WatchedObjects } from './watch/watched-objects.ts'
+import { type Changed, tlsSecrets, type WatchedObjects } from './watch/watched-objects.ts'
 
 export interface IngressOptions {
   client: Client
@@ -144,12 +144,13 @@ export class NodeProxy {
     objects.follow(ownPods, { fieldSelector: `spec.nodeName=${nodeName}` })
     objects.followCustom(...routeKinds, referencegrants, backendtlspolicies, ...middlewareKinds, ...tlsOptionKinds)
     options.network.followServices((key) => this.#endpoints.serviceChanged(key))
-    objects.changed = (ref, object, before) => {
-      if (changesPlan(this.#used, ref, object, before)) this.#replan()
-      else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plans)
-    }
     this.#replan()
     this.#poller.wake()
+  }
+
+  readonly objectChanged: Changed = (ref, object, before) => {
+    if (changesPlan(this.#used, ref, object, before)) this.#replan()
+    else if (ref === ingresses || ref.group === gatewayGroup) this.#reporter?.report(this.#plans)
   }
 
   get reloads(): number {

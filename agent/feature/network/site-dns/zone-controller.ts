@@ -161,8 +161,12 @@ export class ZoneController {
 
   #activate(): { objects: WatchedObjects; publisher: Publisher } {
     const { client, network, log } = this.#options
-    const objects = new WatchedObjects(client, () => [], log)
-    objects.changed = () => this.#planAgain()
+    const objects = new WatchedObjects(
+      client,
+      () => [],
+      log,
+      () => this.#planAgain(),
+    )
     for (const ref of [services, ingresses, ingressclasses, namespaces, nodes]) objects.follow(ref)
     objects.follow(configmaps, { namespace: settingsNamespace, fieldSelector: `metadata.name=${planName}` })
     objects.followCustom(gatewayclasses, gateways, ...routeKinds, ...ingressRouteKinds)

@@ -57,7 +57,7 @@ export async function start(node: Needs): Promise<Started> {
   const readings = periodicReadings(meter, save, clock, log)
   // The first reading creates the tables, before the first image is pulled.
   await tryRead()
-  attribution.readCounters = tryRead
+  const unfollowPurpose = attribution.beforePurposeChanges(tryRead)
   peerTrafficCall.serve(tunnels, ({ days }) => own(days))
   const unwatch = node.nftables.onForeignChange((table) => {
     if (table !== trafficTableName(networkOptions(node).instance)) return
@@ -83,7 +83,7 @@ export async function start(node: Needs): Promise<Started> {
       unfollow()
       unfollowRanges()
       unwatch()
-      attribution.readCounters = undefined
+      unfollowPurpose()
       await tryRead()
       await save().catch(({ message }) => log.warn('the traffic record was not saved', { error: message }))
     },

@@ -44,7 +44,7 @@ test('what a tunnel carries is moved out of control at both ends, and never exce
 test('the counters are read before the first and after the last of overlapping transfers, even if one fails', async () => {
   const attribution = new TrafficAttribution()
   const purposes: unknown[] = []
-  attribution.readCounters = async () => purposes.push(attribution.transferPurpose)
+  attribution.beforePurposeChanges(async () => purposes.push(attribution.transferPurpose))
   const run = attribution.transfers('images')
   await expect(run(() => run(() => Promise.reject(new Error('no such image'))))).rejects.toThrow('no such image')
   expect([...purposes, attribution.transferPurpose]).toEqual([undefined, 'images', undefined])

@@ -47,7 +47,7 @@ export interface WorkerContext {
   /** Why the container runtime is not ready, and the monotonic times of the first and last failed check. */
   runtimeFailure?: { message?: string; sinceMs: number; seenMs: number }
   /** The runtime has failed to start a container of this image, or without an ID a sandbox. */
-  startFailed?(imageId?: string): void
+  startFailed(imageId?: string): void
   images: Images
   pullRecords: PullRecords
   volumes: PodVolumes
@@ -72,7 +72,7 @@ export interface WorkerContext {
   pressure: {
     conditions: readonly PressureCondition[]
     /** Why this pod must not start, although others may. */
-    refusal?(pod: Pod): string | undefined
+    refusal(pod: Pod): string | undefined
   }
   /** All services that this node knows. */
   services(): Service[]

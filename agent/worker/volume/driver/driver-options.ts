@@ -15,6 +15,8 @@ export interface DriverOptions {
   nodeName: string
   clock: Clock
   log: Logger
+  /** Makes a pod refresh its volumes. */
+  wake?(uid: string): void
 }
 
 /** The file in a pod's directory that records its CSI mounts. */

@@ -28,7 +28,6 @@ export async function startHolder(context: LockContext) {
   const owners = () => stores.flatMap(({ all }) => all.map(({ owner }) => owner))
   const holder = new ClusterHolder(clusterShares, (owner) => mesh.nameOf(owner), systemClock, log)
   mesh.lockedGuests = holder
-  neighbourShares.isRemoved = (owner) => departures.isRemoved(owner)
   const pruner = new Reconciler({
     async reconcile() {
       for (const owner of owners().filter((key) => departures.isRemoved(key)))
@@ -39,6 +38,7 @@ export async function startHolder(context: LockContext) {
     retry: 60_000,
   })
   const prune = () => owners().length > 0 && pruner.wake()
+  neighbourShares.withholdFrom((owner) => departures.isRemoved(owner))
   const unsubscribe = members.onChange(prune)
   prune()
 

@@ -8,8 +8,11 @@ export interface NeighbourShares {
   held: HeldShares
   /** Starts to respond, if there is a share. */
   serve(): Promise<void>
-  /** Replaced once the members are known. It also holds if the share cannot be deleted from a full disk. */
-  isRemoved(owner: PeerKey): boolean
+  /**
+   * Called once the members are known. From then on a removed node does not get its share, even if a full disk prevents
+   * the share's deletion. It has no undo, because the responder stops later than the caller.
+   */
+  withholdFrom(isRemoved: (owner: PeerKey) => boolean): void
 }
 
 interface Needs {
@@ -20,13 +23,16 @@ interface Needs {
 export async function start({ directory, log }: Needs): Promise<Started<{ neighbourShares: NeighbourShares }>> {
   const held = await HeldShares.open(neighbourSharesFile(directory.root), log)
   let responder: AsyncDisposable | undefined
+  let isRemoved: ((owner: PeerKey) => boolean) | undefined
   const shareOf = (bootKey: Buffer) => {
     const share = held.byBootKey(bootKey)
-    return share && !neighbourShares.isRemoved(share.owner) ? share : undefined
+    return share && !isRemoved?.(share.owner) ? share : undefined
   }
   const neighbourShares: NeighbourShares = {
     held,
-    isRemoved: () => false,
+    withholdFrom(check) {
+      isRemoved = check
+    },
     async serve() {
       if (held.all.length === 0) return
       const { serveNeighbours } = await import('../method/neighbour.ts')

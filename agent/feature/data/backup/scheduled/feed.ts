@@ -8,6 +8,6 @@ export interface SnapshotFeed {
   credentialsFile?: string
   /** Undefined until the first round or announcement. */
   status(): SnapshotStatus | undefined
-  /** Set by the consumer. Called when the status or the destinations may have changed. */
-  onStatus?(): void
+  /** Calls when the status or the destinations may have changed, until the returned function is called. */
+  onStatus(listener: () => void): () => void
 }

@@ -112,7 +112,7 @@ export async function start(node: Needs): Promise<Started> {
     replicated.addHandler({ added: wake, updated: wake, deleted: wake })
   })
   node.replicatedData.serveBackups(async (...request) => (await engine.open()).restores.fill(...request))
-  node.snapshots.onStatus = wake
+  stopping.signal.addEventListener('abort', node.snapshots.onStatus(wake))
   stopping.signal.addEventListener('abort', node.attribution.bulk.onHoursChange(wake))
   const unwatchMembers = onJoinOrRemoval(node.cluster.membership, () => {
     // A failed restore may have waited for that node.

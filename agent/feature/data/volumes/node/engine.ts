@@ -94,10 +94,14 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     volume,
     siteOf: (name) => siteOf(nodeOf(name)),
     held: (name) => images.get(name) && own.holders.get(name),
+    shareClients: () => shares.clients.pods(),
     allHeld: () => [...own.holders.values()].filter(({ record }) => record),
   }
-  const shares = new NodeShares(context, { client, volumes, isShuttingDown: (): boolean => shutdown.isShuttingDown })
-  context.shareClients = () => shares.clients.pods()
+  const shares: NodeShares = new NodeShares(context, {
+    client,
+    volumes,
+    isShuttingDown: (): boolean => shutdown.isShuttingDown,
+  })
   const shutdown = new VolumeShutdown(context, own.holders)
   for (const start of starters) plugins.push(await start(context))
   plugins.push(shares)

@@ -27,7 +27,12 @@ test('ConfigMaps, Secrets and CRDs are parsed only when they are read, and Secre
   })
   await collectGarbage()
   const parse = spyOn(Item.prototype, 'parse')
-  const objects = new WatchedObjects(client, () => [], silentLogger)
+  const objects = new WatchedObjects(
+    client,
+    () => [],
+    silentLogger,
+    () => {},
+  )
   try {
     objects.follow(configmaps)
     objects.follow(secrets)

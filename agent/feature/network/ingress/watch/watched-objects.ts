@@ -17,7 +17,6 @@ export type Changed = (ref: ResourceRef, object: KubernetesObject, before?: Kube
 
 /** An informer for each kind. Informers of custom kinds run while their CRDs are installed. */
 export class WatchedObjects implements Objects {
-  changed: Changed = () => {}
   readonly #client: Client
   readonly #log: Logger
   readonly #informers = new Map<ResourceRef, { informer: Informer<KubernetesObject>; served: ResourceRef }>()
@@ -27,6 +26,7 @@ export class WatchedObjects implements Objects {
     client: Client,
     readonly slicesOf: Objects['slicesOf'],
     log: Logger,
+    private readonly changed: Changed,
   ) {
     this.#client = client
     this.#log = log

@@ -12,11 +12,15 @@ export class WatchedOwners {
   #owners: HostOwners | undefined
 
   constructor(client: Client, log: Logger, changed: () => void) {
-    this.#objects = new WatchedObjects(client, () => [], log)
-    this.#objects.changed = () => {
-      this.#owners = undefined
-      changed()
-    }
+    this.#objects = new WatchedObjects(
+      client,
+      () => [],
+      log,
+      () => {
+        this.#owners = undefined
+        changed()
+      },
+    )
     for (const ref of [ingresses, ingressclasses, namespaces]) this.#objects.follow(ref)
     this.#objects.followCustom(gatewayclasses, gateways, ...routeKinds, ...ingressRouteKinds)
   }

@@ -80,7 +80,11 @@ export async function backupLab(keys: Partial<Keyring> = {}) {
       assignment: { nodeName },
       mesh: { ...all[index]!, clock: ownClock, consensus: { clock: ownClock } },
       cluster: { membership },
-      snapshots: { destinations: index === 0 ? [parseAddress(destination)] : [], status: () => snapshots.status },
+      snapshots: {
+        destinations: index === 0 ? [parseAddress(destination)] : [],
+        status: () => snapshots.status,
+        onStatus: () => () => {},
+      },
       replicatedData: { started: new Promise(() => {}), serveBackups() {}, async checkRestore() {} } as never,
       volumeUsers: { of: () => users, retryMounts() {} },
       podStreams: {
