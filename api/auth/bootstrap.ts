@@ -1,5 +1,5 @@
 import type { Client } from '../client/client.ts'
-import { isReason } from '../object/api-error.ts'
+import { ignoreAlreadyExists, isReason } from '../object/api-error.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
 import {
   clusterrolebindings,
@@ -30,11 +30,7 @@ const priorityClasses = [
 export async function ensurePriorityClasses(client: Client): Promise<void> {
   for (const { name, value, description } of priorityClasses) {
     const object = { metadata: { name }, value, description, preemptionPolicy: 'PreemptLowerPriority' }
-    try {
-      await client.resource(priorityclasses).create(object)
-    } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    }
+    await client.resource(priorityclasses).create(object).catch(ignoreAlreadyExists)
   }
 }
 
@@ -67,11 +63,7 @@ async function ensure<T extends ClusterRole | ClusterRoleBinding | Role | RoleBi
     } catch (error) {
       // Conflict: an admin was faster, so again on what they made of it.
       if (attempt >= 5 || !(isReason(error, 'NotFound') || isReason(error, 'Conflict'))) throw error
-      if (isReason(error, 'NotFound')) await all.create(wanted).catch(ignoreExisting)
+      if (isReason(error, 'NotFound')) await all.create(wanted).catch(ignoreAlreadyExists)
     }
   }
-}
-
-function ignoreExisting(error: unknown): void {
-  if (!isReason(error, 'AlreadyExists')) throw error
 }

@@ -62,3 +62,13 @@ export interface StatusDetails {
 export function isReason(error: unknown, reason: string): error is ApiError {
   return error instanceof ApiError && error.reason === reason
 }
+
+/** For `catch`: an absent object gives undefined, and any other error is thrown again. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isReason(error, 'NotFound')) throw error
+}
+
+/** For the `catch` of a create: the object may exist, and any other error is thrown again. */
+export function ignoreAlreadyExists(error: unknown): undefined {
+  if (!isReason(error, 'AlreadyExists')) throw error
+}

@@ -1,4 +1,4 @@
-import { isReason } from '../../../api/object/api-error.ts'
+import { ignoreNotFound, isReason } from '../../../api/object/api-error.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import type { ClaimResult } from '../object/controller-ref.ts'
 import {
@@ -38,13 +38,15 @@ export async function adoptAndRelease<O extends ApiObject, T extends ApiObject>(
       const ownerReferences = [...(object.metadata?.ownerReferences ?? []), reference]
       const adopted = withMetadata(object, { ownerReferences })
       const isHeld = finalizer === undefined || hasFinalizer(object, finalizer)
-      await ignoreGone(writer.update(ref, isHeld ? adopted : withFinalizer(adopted, finalizer)))
+      await writer.update(ref, isHeld ? adopted : withFinalizer(adopted, finalizer)).catch(ignoreNotFound)
     }
   }
   for (const object of release) {
     const ownerReferences = object.metadata?.ownerReferences?.filter(({ uid }) => uid !== uidOf(owner))
     const released = withMetadata(object, { ownerReferences })
-    await ignoreGone(writer.update(ref, finalizer === undefined ? released : withoutFinalizer(released, finalizer)))
+    await writer
+      .update(ref, finalizer === undefined ? released : withoutFinalizer(released, finalizer))
+      .catch(ignoreNotFound)
   }
   return mayAdopt || release.length > 0
 }
@@ -60,13 +62,5 @@ async function isStillThere<O extends ApiObject>(
   } catch (error) {
     if (isReason(error, 'NotFound')) return false
     throw error
-  }
-}
-
-async function ignoreGone(write: Promise<unknown>): Promise<void> {
-  try {
-    await write
-  } catch (error) {
-    if (!isReason(error, 'NotFound')) throw error
   }
 }

@@ -1,6 +1,6 @@
 import type { Client } from '../../../api/client/client.ts'
 import { objectWhen } from '../../../api/client/object-when.ts'
-import { isReason } from '../../../api/object/api-error.ts'
+import { ignoreNotFound, isReason } from '../../../api/object/api-error.ts'
 import { isAutonomous } from '../../../api/object/site.ts'
 import { customresourcedefinitions, namespaces } from '../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
@@ -35,9 +35,7 @@ export async function writeCrds(client: Client, declared: DeclaredCrds, mayCreat
   const api = client.resource(customresourcedefinitions)
   const created: string[] = []
   for (const crd of crds) {
-    const stored = await api.get(nameOf(crd), { resourceVersion: '0' }).catch((error): undefined => {
-      if (!isReason(error, 'NotFound')) throw error
-    })
+    const stored = await api.get(nameOf(crd), { resourceVersion: '0' }).catch(ignoreNotFound)
     const { metadata } = stored ?? crd
     if (stored ? !isOwn(stored) || Number(metadata?.annotations?.[revisionAnnotation]) >= revision : !mayCreate)
       continue

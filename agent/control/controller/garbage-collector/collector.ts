@@ -1,7 +1,7 @@
 import type { ResourceClient } from '../../../../api/client/client.ts'
 import type { ObjectKey, WorkQueue } from '../../../../api/client/informer.ts'
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
-import { ApiError, isReason } from '../../../../api/object/api-error.ts'
+import { ApiError, ignoreNotFound, isReason } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
@@ -266,11 +266,7 @@ export class GarbageCollector implements Runnable {
     if (!object) return
     const changed = change(object)
     if (changed === object) return
-    try {
-      await this.#clientOf(item).update(changed, { cause: object.metadata?.resourceVersion })
-    } catch (error) {
-      if (!isReason(error, 'NotFound')) throw error
-    }
+    await this.#clientOf(item).update(changed, { cause: object.metadata?.resourceVersion }).catch(ignoreNotFound)
   }
 
   /** Deletes only if the owners have not changed since the decision. */

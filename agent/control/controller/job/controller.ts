@@ -1,5 +1,5 @@
 import type { Informer } from '../../../../api/client/informer.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { jobs as jobsRef, pods as podsRef } from '../../../../api/schema/generated/resources.ts'
 import type { Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { Pod } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -128,11 +128,7 @@ async function releaseOrphans({ pods }: Scope, key: string, job: Job | undefined
 
 async function release(pod: Pod, writer: Writer): Promise<void> {
   if (!hasFinalizer(pod, trackingFinalizer)) return
-  try {
-    await writer.update(podsRef, withoutFinalizer(pod, trackingFinalizer))
-  } catch (error) {
-    if (!isReason(error, 'NotFound')) throw error
-  }
+  await writer.update(podsRef, withoutFinalizer(pod, trackingFinalizer)).catch(ignoreNotFound)
 }
 
 async function createPods(job: Job, plan: JobPlan, writer: Writer): Promise<unknown> {

@@ -1,4 +1,4 @@
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound, isReason } from '../../../../api/object/api-error.ts'
 import {
   customresourcedefinitions,
   namespaces as namespacesRef,
@@ -152,9 +152,5 @@ async function finalize({ client }: ControlContext, namespace: Namespace): Promi
   const finalizers = namespace.spec?.finalizers?.filter((name) => name !== contentFinalizer)
   const { resourceVersion: _, ...metadata } = namespace.metadata ?? {}
   const body: Namespace = { ...namespace, metadata, spec: { ...namespace.spec, finalizers } }
-  try {
-    await client.resource(namespacesRef).createSubresource(nameOf(namespace), 'finalize', body)
-  } catch (error) {
-    if (!isReason(error, 'NotFound')) throw error
-  }
+  await client.resource(namespacesRef).createSubresource(nameOf(namespace), 'finalize', body).catch(ignoreNotFound)
 }

@@ -1,4 +1,4 @@
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { isEqualJson } from '../../../../api/object/json-value.ts'
 import { boundSiteOf, isAutonomous, siteOf, verdictOf } from '../../../../api/object/site.ts'
 import { timestamp } from '../../../../api/object/time.ts'
@@ -111,10 +111,6 @@ export async function evictForTaint(pod: Pod, of: '' | 'Device', writer: Writer,
 async function evict(pod: Pod, reason: string, message: string, writer: Writer, nowMs: number): Promise<void> {
   const target = { type: 'DisruptionTarget', status: 'True', reason, message }
   const marked = withPodCondition(pod, { ...target, lastTransitionTime: timestamp(nowMs) })
-  try {
-    await writer.updateStatus(podsRef, marked)
-  } catch (error) {
-    if (!isReason(error, 'NotFound')) throw error
-  }
+  await writer.updateStatus(podsRef, marked).catch(ignoreNotFound)
   await writer.delete(podsRef, pod)
 }

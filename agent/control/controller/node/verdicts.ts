@@ -1,4 +1,4 @@
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { isAutonomous, siteOf, type Verdict } from '../../../../api/object/site.ts'
 import { defaultLostAfter, type Site, sites } from '../../../../api/object/site-kind.ts'
 import { replicatedVolumes } from '../../../../api/object/volume-kind.ts'
@@ -77,10 +77,5 @@ async function isSiteLost(context: ControlContext, node: Node): Promise<boolean>
 /** Reads the local cache. An informer would poll for as long as the Site CRD is not installed. */
 async function readSite({ client }: ControlContext, node: Node): Promise<Site | undefined> {
   const name = siteOf(node)
-  try {
-    return name ? await client.resource(sites).get(name, { resourceVersion: '0' }) : undefined
-  } catch (error) {
-    if (!isReason(error, 'NotFound')) throw error
-    return undefined
-  }
+  return name ? await client.resource(sites).get(name, { resourceVersion: '0' }).catch(ignoreNotFound) : undefined
 }

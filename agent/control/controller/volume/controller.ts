@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import {
   persistentvolumeclaims,
   persistentvolumes,
@@ -116,10 +116,5 @@ async function isStillUsed(
 
 async function newestClaimOf(client: Client, { spec }: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {
   const { namespace, name = '' } = spec!.claimRef!
-  try {
-    return await client.resource(persistentvolumeclaims, namespace).get(name)
-  } catch (error) {
-    if (isReason(error, 'NotFound')) return undefined
-    throw error
-  }
+  return await client.resource(persistentvolumeclaims, namespace).get(name).catch(ignoreNotFound)
 }

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { configmaps, nodes } from '../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
@@ -10,9 +10,7 @@ import { rulesOf, type SiteRules, type SiteValues, settingsName, withRules } fro
 /** Fails with a conflict if somebody else changes the settings at the same moment. */
 export async function setRules(client: Client, site: string, values: Partial<SiteValues>): Promise<SiteRules[]> {
   const resource = client.resource(configmaps, settingsNamespace)
-  const stored = await resource.get(settingsName).catch((error) => {
-    if (!isReason(error, 'NotFound')) throw error
-  })
+  const stored = await resource.get(settingsName).catch(ignoreNotFound)
   const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
   if (!['*', ...items.map(siteOf), ...rulesOf(stored?.data).map((rules) => rules.site)].includes(site))
     throw new AdminRefusal(`there is no site ${site}: "skein site list" shows the sites, and '*' stands for all`)

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { ApiError, isReason } from '../../../../api/object/api-error.ts'
+import { ApiError, ignoreAlreadyExists, isReason } from '../../../../api/object/api-error.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import { namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import { installCrds } from '../../../control/controller-runtime/crd-installer.ts'
@@ -20,16 +20,12 @@ import type { NewPool, PoolList } from './rpc.ts'
 
 const namespace = poolNamespaces[0]!
 
-function unlessThere(error: unknown): void {
-  if (!isReason(error, 'AlreadyExists')) throw error
-}
-
 /** Installs the CRDs for pools and advertisements. MetalLB's own CRDs are not changed. */
 export async function enablePools(client: Client, ...more: DeclaredCrds[]): Promise<Record<string, never>> {
   await client
     .resource(namespaces)
     .create({ metadata: { name: namespace } })
-    .catch(unlessThere)
+    .catch(ignoreAlreadyExists)
   for (const crds of [poolCrds, ...more]) await installCrds(client, crds)
   return {}
 }
@@ -56,7 +52,7 @@ export async function addPool(client: Client, { name, addresses, site }: NewPool
     await client
       .resource(advertisementsRef)
       .create({ metadata: pool.metadata, spec: { ipAddressPools: [name] } })
-      .catch(unlessThere)
+      .catch(ignoreAlreadyExists)
     await client.resource(poolsRef).create(pool)
   } catch (error) {
     throw error instanceof ApiError ? new AdminRefusal(error.message) : error

@@ -1,4 +1,4 @@
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import { decodeSecretData, settingsNamespace } from '../../../framework/settings.ts'
@@ -113,8 +113,4 @@ export class Attempts {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: attemptSecretType, data }
     await this.#secrets.patch(name, secret, { type: 'apply', force: true, fieldManager: 'skein-certificates', dryRun })
   }
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!isReason(error, 'NotFound')) throw error
 }

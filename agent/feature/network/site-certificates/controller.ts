@@ -2,7 +2,7 @@ import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
 import type { EventType } from '../../../../api/client/event/event-sink.ts'
 import type { WorkQueue } from '../../../../api/client/informer.ts'
 import { createWorkQueue } from '../../../../api/client/work-queue.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
 import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -210,12 +210,7 @@ export class CertificateController {
 
   /** Bypasses the informer, which may lack the last write. That would cause an unnecessary order. */
   async #read({ namespace, secretName }: DesiredCertificate): Promise<Secret | undefined> {
-    try {
-      return await this.#options.client.resource(secrets, namespace).get(secretName)
-    } catch (error) {
-      if (isReason(error, 'NotFound')) return undefined
-      throw error
-    }
+    return await this.#options.client.resource(secrets, namespace).get(secretName).catch(ignoreNotFound)
   }
 
   async #write(wish: DesiredCertificate, signer: string, issued: Issued, dryRun = false): Promise<Secret> {

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { nodes, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import {
   type drainAndRemoveCall,
@@ -26,10 +26,6 @@ interface Sources {
 type Request = RequestOf<typeof drainAndRemoveCall>
 
 const handOverMs = 60_000
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!isReason(error, 'NotFound')) throw error
-}
 
 function listText(phrases: string[]): string {
   return `${phrases.slice(0, 5).join(', ')}${phrases.length > 5 ? `, and ${phrases.length - 5} more` : ''}`

@@ -1,4 +1,4 @@
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { resourceslices } from '../../../../api/schema/generated/resources.ts'
 import type { Plugin } from '../../plugin/plugin-registry.ts'
 import type { ClaimedDevice } from '../allocation/checkpoint.ts'
@@ -101,11 +101,10 @@ export class DraDrivers {
     if (![...this.#seenMs.keys()].some(isGone)) return
     for (const { spec, metadata } of await this.#slices()) {
       if (!isGone(spec.driver)) continue
-      try {
-        await client.resource(resourceslices).delete(metadata!.name!, { preconditions: { uid: metadata!.uid } })
-      } catch (error) {
-        if (!isReason(error, 'NotFound')) throw error
-      }
+      await client
+        .resource(resourceslices)
+        .delete(metadata!.name!, { preconditions: { uid: metadata!.uid } })
+        .catch(ignoreNotFound)
     }
     for (const name of this.#seenMs.keys()) if (isGone(name)) this.#seenMs.delete(name)
   }

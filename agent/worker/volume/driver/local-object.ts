@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 
@@ -13,10 +13,5 @@ export async function localObject<T extends KubernetesObject>(
   name: string,
   namespace?: string,
 ): Promise<T | undefined> {
-  try {
-    return await client.resource(ref, namespace).get(name, { resourceVersion: '0' })
-  } catch (error) {
-    if (isReason(error, 'NotFound')) return undefined
-    throw error
-  }
+  return await client.resource(ref, namespace).get(name, { resourceVersion: '0' }).catch(ignoreNotFound)
 }

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 
@@ -12,9 +12,7 @@ export async function moveVolume(client: Client, volume: PersistentVolume, node:
   const { name = '', uid, labels, annotations, finalizers } = volume.metadata!
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }]
   await volumes.delete(name, { preconditions: { uid } })
-  await volumes.patch(name, { metadata: { uid, finalizers: null } }, { type: 'merge' }).catch((error) => {
-    if (!isReason(error, 'NotFound')) throw error
-  })
+  await volumes.patch(name, { metadata: { uid, finalizers: null } }, { type: 'merge' }).catch(ignoreNotFound)
   await volumes.create({
     metadata: { name, labels, annotations, finalizers },
     spec: {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
 import { type LocalApi, startLocalApi } from '../../../../api/local/local-api.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import {
   namespaces,
   persistentvolumeclaims,
@@ -21,7 +22,6 @@ import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { folderWarnings } from './folder-report.ts'
 import { LocalPathProvisioner, localPathClass, localPathProvisioner, volumeFor } from './provisioner.ts'
 import { isScratch } from './scratch.ts'
-import { ignoreNotFound } from './volume-origin.ts'
 
 let directory: string
 let api: LocalApi

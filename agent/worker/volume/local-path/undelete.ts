@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { claimNamed, manifestFor } from './folder-manifest.ts'
@@ -7,7 +8,6 @@ import type { FolderOwner } from './folder-owner.ts'
 import { volumeFor } from './provisioner.ts'
 import type { VolumeTrash } from './trash.ts'
 import type { VolumeOrigin } from './trash-policy.ts'
-import { ignoreNotFound } from './volume-origin.ts'
 
 export interface UndeleteRequest {
   id: string

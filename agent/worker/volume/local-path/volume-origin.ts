@@ -1,16 +1,12 @@
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Client } from '../../../../api/client/client.ts'
-import { isReason } from '../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../api/object/api-error.ts'
 import { namespaces, persistentvolumes } from '../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { FolderOwner } from './folder-owner.ts'
 import type { VolumeTrash } from './trash.ts'
 import type { VolumeOrigin } from './trash-policy.ts'
-
-export function ignoreNotFound(error: unknown): undefined {
-  if (!isReason(error, 'NotFound')) throw error
-}
 
 /** Whether the PV is a local-path folder of that node, in whichever directory. */
 export function isProvisionedOn({ metadata, spec }: PersistentVolume, nodeName: string): boolean {

@@ -1,3 +1,4 @@
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { Container } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -11,7 +12,7 @@ import type { Progress } from '../model/rpc.ts'
 import type { InspectImage } from './inspect-image.ts'
 import { obstacleOf } from './pod-state.ts'
 import { runScript } from './scripts.ts'
-import { healthDisabledAnnotation, ignoreNotFound, type StoredProject } from './stored-project.ts'
+import { healthDisabledAnnotation, type StoredProject } from './stored-project.ts'
 
 /** Pulls images while the old services still run, and adds the images' users, volumes and health checks to the plan. */
 export async function* prepareImages(

@@ -1,5 +1,5 @@
 /** Stores the routes of a project, in an order that never serves more than the old or the new file allows. */
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreAlreadyExists, ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { claimedHosts } from '../../../../../api/object/host-claims.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { customresourcedefinitions, ingresses, namespaces } from '../../../../../api/schema/generated/resources.ts'
@@ -11,14 +11,7 @@ import { type Plan, routeLabel, serviceLabel, type TargetNode } from '../model/p
 import type { Progress } from '../model/rpc.ts'
 import type { InspectImage } from './inspect-image.ts'
 import { applying } from './preflight.ts'
-import {
-  ignoreNotFound,
-  keyOf,
-  originAnnotation,
-  routesAnnotation,
-  type StoredProject,
-  serviceOf,
-} from './stored-project.ts'
+import { keyOf, originAnnotation, routesAnnotation, type StoredProject, serviceOf } from './stored-project.ts'
 
 const isRoute = ({ metadata }: KubernetesObject): boolean => metadata?.labels?.[routeLabel] !== undefined
 const annotationOf = ({ metadata }: KubernetesObject, name: string) =>
@@ -68,12 +61,7 @@ export async function* prepareRoutes(
   const isServed = () => middlewares.list({ limit: 1 }).catch(ignoreNotFound)
   if (!routes.objects.some(({ kind }) => kind === 'Middleware') || (await isServed())) return
   const crd = traefikCrds().find(({ metadata }) => metadata!.name === 'middlewares.traefik.io')!
-  await project.client
-    .resource(customresourcedefinitions)
-    .create(crd)
-    .catch((error: unknown) => {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    })
+  await project.client.resource(customresourcedefinitions).create(crd).catch(ignoreAlreadyExists)
   yield* project.wait('routes', async () => ((await isServed()) ? undefined : 'waiting for the CRD of Middlewares'))
   yield { subject: 'routes', message: `installed the CRD ${crd.metadata!.name}` }
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, ResourceClient } from '../../../../../api/client/client.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import type { KubernetesObject, ObjectMeta } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
@@ -54,10 +54,6 @@ export function serviceOf({ metadata }: KubernetesObject): string | undefined {
 
 export function keyOf({ kind, metadata }: KubernetesObject): string {
   return `${kind}/${metadata!.name}`
-}
-
-export function ignoreNotFound(error: unknown): undefined {
-  if (!isReason(error, 'NotFound')) throw error
 }
 
 /** The objects of one project in the API, for the duration of one command. */

@@ -1,7 +1,7 @@
 /** Serves the commands that show and change the cluster's destinations. */
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../../../api/client/client.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { secrets } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { backupSecrets, settingsNamespace as namespace } from '../../../../framework/settings.ts'
@@ -139,12 +139,7 @@ export async function removeDestination({ client, settings }: Sources, where: st
     return { ...stored, data: { ...stored.data, destinations: rest } }
   })
   if (!rest.includes(`secret=${secretFor(where)}`)) {
-    await client
-      .resource(secrets, namespace)
-      .delete(secretFor(where))
-      .catch((error) => {
-        if (!isReason(error, 'NotFound')) throw error
-      })
+    await client.resource(secrets, namespace).delete(secretFor(where)).catch(ignoreNotFound)
   }
   return { isLast: [...all.keys()].every((name) => name === where) }
 }

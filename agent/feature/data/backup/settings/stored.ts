@@ -3,7 +3,7 @@
  * into which the values of `skein-backup` are copied. All releases in a cluster therefore agree on them, also after a rollback.
  */
 import type { Client } from '../../../../../api/client/client.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound, isReason } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { SettingsData } from '../../../../framework/settings.ts'
@@ -19,12 +19,7 @@ interface Name {
 
 /** A linearizable read. Rejects without quorum. */
 export async function readConfigMap(client: Client, { namespace, name }: Name): Promise<ConfigMap | undefined> {
-  try {
-    return await client.resource(configmaps, namespace).get(name)
-  } catch (error) {
-    if (isReason(error, 'NotFound')) return undefined
-    throw error
-  }
+  return await client.resource(configmaps, namespace).get(name).catch(ignoreNotFound)
 }
 
 /** Creates or updates a ConfigMap, starting again after a conflict. `change` returns undefined to leave it as it is. */

@@ -1,9 +1,9 @@
 /** Serves `skein volumes restore`: finds the node for each volume, and has the work done there. */
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes as nodeResource } from '../../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { Engine } from './engine.ts'
 import { isRepositoryPath, splitKeyId } from './model/backup.ts'

@@ -1,9 +1,9 @@
 import type { Client } from '../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { customresourcedefinitions, storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import { crdNameOf, isEstablished } from '../../../../control/controller-runtime/built-in-crd.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { inUseAnnotation } from './first-use.ts'
 
 const [checks, checkMs] = [60, 250]

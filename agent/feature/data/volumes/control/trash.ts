@@ -1,6 +1,7 @@
 /** Undeletes and purges Volumes that are in the trash, or retained without a PersistentVolume. Callable on any node. */
 
 import type { Client } from '../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
 import {
   type ReplicatedVolume,
@@ -19,7 +20,6 @@ import { podsOfGoneClaim } from '../../../../control/object/unclaimed-use.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { claimNamed } from '../../../../worker/volume/local-path/folder-manifest.ts'
 import { retentionMs } from '../../../../worker/volume/local-path/trash-policy.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { persistentVolumeFor, referenceTo, sizeText } from './objects.ts'
 
 /** How much longer the cluster has to run before the volume is purged. */

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { storageOf } from '../../../../worker/volume/local-path/node-path.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { removeFence } from './conversion.ts'
 

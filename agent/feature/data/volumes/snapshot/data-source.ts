@@ -1,9 +1,9 @@
 import type { Client } from '../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { replicatedVolumes, type VolumeSource, volumeDriver } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
-import { ignoreNotFound } from '../../../../worker/volume/local-path/volume-origin.ts'
 import { contentNameOf, handleOf, isBoundTo, snapshotContents, snapshotGroup, volumeSnapshots } from './kinds.ts'
 
 type Waiting = { waiting: string }

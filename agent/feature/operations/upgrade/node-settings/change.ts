@@ -1,9 +1,10 @@
 /** What `skein node set` and `skein node unset` do to the ConfigMap. */
 
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
-import { type Context, undefinedIfNotFound } from '../rollout/context.ts'
+import type { Context } from '../rollout/context.ts'
 import { type FlagRules, keyProblem } from './combine.ts'
 import type { NodeProgress } from './rpc.ts'
 import { type Line, nodeSettingsName, parseLine, type Scope, schemaOf, scopeText } from './settings.ts'
@@ -58,7 +59,7 @@ export async function changeSettings(
   progress: readonly NodeProgress[],
 ): Promise<{ outcome: 'changed' | 'retried' | 'unchanged'; notes: string[] }> {
   const maps = client.resource(configmaps, settingsNamespace)
-  const stored = await maps.get(nodeSettingsName).catch(undefinedIfNotFound)
+  const stored = await maps.get(nodeSettingsName).catch(ignoreNotFound)
   const before = stored?.data ?? {}
   let data = editedData(before, change, rules)
   const affected = progress.filter(({ node, site }) => (change.node ?? node) === node && (change.site ?? site) === site)

@@ -3,6 +3,7 @@
  * so a rollout also works under a leader of release 0.4.0. The leader takes it for edge nodes.
  */
 
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps, nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
@@ -11,7 +12,7 @@ import type { Warning } from '../../../../framework/warning.ts'
 import { reportOf } from '../../../../network/ownership/node-report.ts'
 import { configMapIn, rebootLockName } from '../model/settings.ts'
 import type { SettingsLock } from '../reboot/lock.ts'
-import { type Context, nodeFacts, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
+import { type Context, nodeFacts, readUpgrade, upgradeIn } from '../rollout/context.ts'
 import { turnStartMs } from './applier.ts'
 import { desiredFor, isEmpty, reportOn, settingsIn, type Turn, turnIn } from './desired.ts'
 import { hasFailed, type NodeState, nextNode, stopperOf } from './plan.ts'
@@ -69,7 +70,7 @@ export class Rollout {
       const isFinished = holder && reportOn(holder)?.turn === turn.uid
       const remainingMs = Date.parse(turn.until) - nowMs()
       if (remainingMs > 0 && !(isFinished && (isLeader || turn.node === self))) return remainingMs
-      await this.#maps.delete(rebootLockName, { preconditions: { uid: turn.uid } }).catch(undefinedIfNotFound)
+      await this.#maps.delete(rebootLockName, { preconditions: { uid: turn.uid } }).catch(ignoreNotFound)
       return
     }
     const next = nextNode(states)
@@ -81,7 +82,7 @@ export class Rollout {
 
   /** The lock exists before the Upgrade is read, and a node with an upgrade's turn reads the lock. So at least one of them yields. */
   async confirmTurn({ uid, node }: Turn): Promise<boolean> {
-    const lock = await this.#maps.get(rebootLockName).catch(undefinedIfNotFound)
+    const lock = await this.#maps.get(rebootLockName).catch(ignoreNotFound)
     if (lock?.metadata?.uid !== uid || (await readUpgrade(this.context.client))?.status?.turn) return false
     return nextNode(this.states())?.name === node
   }

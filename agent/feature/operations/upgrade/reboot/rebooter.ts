@@ -1,5 +1,6 @@
 /** Drains, reboots and checks this server when its operating system asks for a reboot. */
 
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps, nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { nextBackoffMs } from '../../../../../mesh/clock/backoff.ts'
@@ -10,7 +11,7 @@ import { evictPods } from '../../node-removal/index.ts'
 import { configMapIn, rebootLockName, settingsName } from '../model/settings.ts'
 import { rebootDelayed, rebootNeedsUnlocking } from '../model/warnings.ts'
 import { mayRestart } from '../plan/order.ts'
-import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound, upgradeIn } from '../rollout/context.ts'
+import { type Context, nodeFacts, openSites, readUpgrade, upgradeIn } from '../rollout/context.ts'
 import { failingChecks, type Health, healthProblem } from '../switch/health.ts'
 import { isSettingsLock, type RebootLock, stepTimeoutMs } from './lock.ts'
 import { awaitsStandby, pendingHandover, rebootPendingAnnotation } from './volumes.ts'
@@ -61,7 +62,7 @@ export class Rebooter {
       if (isNext && !upgradeIn(view)?.status?.turn) await this.#acquire()
       return this.#isEnabled ? idleMs : undefined
     }
-    const stored = isOwn(cached) ? await this.#maps.get(rebootLockName).catch(undefinedIfNotFound) : undefined
+    const stored = isOwn(cached) ? await this.#maps.get(rebootLockName).catch(ignoreNotFound) : undefined
     if (!stored || !isOwn(stored)) return undefined
     const lock = stored.data as RebootLock
     const waitsFor = lock.step === 'draining' ? await this.#drain(stored) : await this.#check(stored)

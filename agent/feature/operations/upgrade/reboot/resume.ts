@@ -1,8 +1,9 @@
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps, nodes } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
 import { rebootLockName } from '../model/settings.ts'
-import { type Context, undefinedIfNotFound } from '../rollout/context.ts'
+import type { Context } from '../rollout/context.ts'
 import { rebootFailure } from './lock.ts'
 
 /**
@@ -11,10 +12,10 @@ import { rebootFailure } from './lock.ts'
  */
 export async function resumeReboots({ client, nowMs }: Context): Promise<void> {
   const maps = client.resource(configmaps, settingsNamespace)
-  const { data = {}, metadata } = (await maps.get(rebootLockName).catch(undefinedIfNotFound)) ?? {}
+  const { data = {}, metadata } = (await maps.get(rebootLockName).catch(ignoreNotFound)) ?? {}
   if (!data.node || !rebootFailure(data, nowMs()))
     throw new AdminRefusal('no automatic reboot has failed, so nothing was changed: see skein health')
-  const node = await client.resource(nodes).get(data.node).catch(undefinedIfNotFound)
+  const node = await client.resource(nodes).get(data.node).catch(ignoreNotFound)
   if (node && node.status?.conditions?.find(({ type }) => type === 'Ready')?.status !== 'True')
     throw new AdminRefusal(
       `${data.node} is not Ready, so nothing was changed: repair it, or remove it with skein node remove`,

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound, isReason } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
@@ -18,7 +18,7 @@ import { rolloutOrder } from '../plan/order.ts'
 import { type Upgrade, type UpgradeSpec, upgradeName, upgrades } from '../shared/kind.ts'
 import { rollbackPrefix } from '../shared/title.ts'
 import { isStored, storeCopy } from '../switch/executables.ts'
-import { type Context, nodeFacts, openSites, readUpgrade, undefinedIfNotFound } from './context.ts'
+import { type Context, nodeFacts, openSites, readUpgrade } from './context.ts'
 import { ensureCrd } from './leader.ts'
 import { findOldNodes, oldNodeReport } from './old-nodes.ts'
 import { findSkew } from './skew-check.ts'
@@ -191,7 +191,7 @@ export async function changeTrust(
     upgradeSchema.inspect({ trustedKeys }).values.trustedKeys?.map(({ fingerprint }) => fingerprint) ?? []
   const maps = client.resource(configmaps, settingsNamespace)
   return retried(async () => {
-    const stored = await maps.get(settingsName).catch(undefinedIfNotFound)
+    const stored = await maps.get(settingsName).catch(ignoreNotFound)
     const before = stored?.data?.trustedKeys ?? ''
     if (remove !== undefined && !fingerprintsOf(before).includes(remove)) {
       throw new AdminRefusal('no trusted key has this fingerprint: "skein upgrade trust" lists them')

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../../api/client/client.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import type { StoredObjects } from '../../../../../api/object/object-check.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
@@ -60,18 +60,9 @@ export function isOutdated(view: StoredObjects, { metadata }: Upgrade): boolean 
   return now?.uid !== metadata.uid || now?.generation !== metadata.generation
 }
 
-export function undefinedIfNotFound(error: unknown): undefined {
-  if (!isReason(error, 'NotFound')) throw error
-  return undefined
-}
-
 /** Linearizable, so it needs quorum. */
 export async function readUpgrade(client: Client): Promise<Upgrade | undefined> {
-  try {
-    return await client.resource(upgrades).get(upgradeName)
-  } catch (error) {
-    return undefinedIfNotFound(error)
-  }
+  return await client.resource(upgrades).get(upgradeName).catch(ignoreNotFound)
 }
 
 /** With a resourceVersion, the write conflicts if the Upgrade has changed since. */

@@ -1,6 +1,6 @@
 /** One node's part in a rollout: it gets the executable, reports, and restarts when it has the turn. */
 
-import { ApiError } from '../../../../../api/object/api-error.ts'
+import { ApiError, ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { knownFeatureLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
@@ -28,7 +28,7 @@ import {
 } from '../switch/executables.ts'
 import { failingChecks } from '../switch/health.ts'
 import { changeState, readState } from '../switch/state.ts'
-import { isOutdated, nodeFacts, readUpgrade, undefinedIfNotFound, upgradeIn, writeReport } from './context.ts'
+import { isOutdated, nodeFacts, readUpgrade, upgradeIn, writeReport } from './context.ts'
 import { Fetcher, type FetcherOptions } from './fetcher.ts'
 import { findSkew } from './skew-check.ts'
 import { StandbyWait, standbyRecheckMs } from './standby-wait.ts'
@@ -170,7 +170,7 @@ export class Upgrader {
     const waitMs = Date.parse(upgrade.status!.turn!.since) + gapMs - this.#options.nowMs()
     if (waitMs > 0 && nodeFacts(this.#options, upgrade).some(({ phase }) => phase === 'Done'))
       return Math.min(waitMs, gapMs)
-    const lock = await client.resource(configmaps, settingsNamespace).get(rebootLockName).catch(undefinedIfNotFound)
+    const lock = await client.resource(configmaps, settingsNamespace).get(rebootLockName).catch(ignoreNotFound)
     if (lock?.data?.node && !lock.data.failure) return recheckMs
     const running = await this.#measure()
     const path = storedPath(folder, { sha256 })

@@ -1,5 +1,5 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import { configmaps, namespaces } from '../../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -43,9 +43,7 @@ export async function approveClusterObjects(localApi: LocalApi, stack: string, d
   if (!reviewClusterObjects(localApi.registry.view(), stack).some((one) => one.digest === digest))
     throw new AdminRefusal(`no site asks for objects with this digest: run skein rollouts ${stack} --review again`)
   const api = localApi.client('system:skein:site-stack-approval').resource(configmaps, settingsNamespace)
-  const stored = await api.get(approvalsName).catch((error): undefined => {
-    if (!isReason(error, 'NotFound')) throw error
-  })
+  const stored = await api.get(approvalsName).catch(ignoreNotFound)
   if (isApproved(stored?.data, stack, digest)) return
   const approved = `${[stored?.data?.approved?.trimEnd(), approvalLine(stack, digest)].filter(Boolean).join('\n')}\n`
   if (approvalsSchema.inspect({ approved }).values.approved === undefined)

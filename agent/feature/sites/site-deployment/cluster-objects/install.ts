@@ -1,5 +1,5 @@
 /** Installs a stack's cluster-scoped objects once an administrator has approved them. It deletes only ClusterRoleBindings. */
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import type { ApiObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { clusterrolebindings, configmaps, namespaces } from '../../../../../api/schema/generated/resources.ts'
@@ -66,9 +66,7 @@ async function prepare(
   if (ref?.namespaced !== false)
     throw new StackError(`${titleOf(object)} is of no cluster-scoped kind: check its apiVersion and its CRD`)
   const api = context.client.as(`system:skein:${fieldManager}`).resource(ref)
-  const present = await api.get(nameOf(object)).catch((error): undefined => {
-    if (!isReason(error, 'NotFound')) throw error
-  })
+  const present = await api.get(nameOf(object)).catch(ignoreNotFound)
   if (present && stackOf(present) !== stack)
     throw new StackError(`another ${titleOf(object)} exists: to have it replaced, label it ${stackLabel}=${stack}`)
   const labels = { ...object.metadata.labels, [stackLabel]: stack }

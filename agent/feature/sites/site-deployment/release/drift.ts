@@ -1,7 +1,7 @@
 /** Compares a site's objects with the release that Helm has recorded in its namespace. */
 
 import { gunzipSync } from 'node:zlib'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import type { ApiObject, KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import {
@@ -152,11 +152,6 @@ export class DriftCache {
   }
 
   async #read(ref: ResourceRef, namespace: string | undefined, name: string): Promise<KubernetesObject | undefined> {
-    try {
-      return await this.#context.client.resource(ref, namespace).get(name, { resourceVersion: '0' })
-    } catch (error) {
-      if (isReason(error, 'NotFound')) return undefined
-      throw error
-    }
+    return await this.#context.client.resource(ref, namespace).get(name, { resourceVersion: '0' }).catch(ignoreNotFound)
   }
 }

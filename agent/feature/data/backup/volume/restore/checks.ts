@@ -1,5 +1,6 @@
 /** The checks before a backup goes into a PVC. */
 import type { Client } from '../../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { provisionsFolders } from '../../../../../../api/object/local-path.ts'
 import { volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { projectsSharing, sharedVolumeOf } from '../../../../../../api/schema/bind-mount.ts'
@@ -14,7 +15,6 @@ import {
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../../api/schema/generated/types/storage-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 import type { LocalVolume } from '../../shared/volume.ts'
 import { inUse } from '../disk/disk.ts'
 import { type Backup, type LocatedBackup, splitKeyId } from '../model/backup.ts'

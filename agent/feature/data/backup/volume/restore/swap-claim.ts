@@ -1,7 +1,7 @@
 import type { Client } from '../../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { replicatedVolumes } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 
 const deletionTimeoutMs = 60_000
 

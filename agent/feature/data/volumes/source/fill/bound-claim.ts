@@ -1,9 +1,9 @@
 import type { Client } from '../../../../../../api/client/client.ts'
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { isDeleting, uidOf } from '../../../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../../../framework/admin-rpc.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 
 export interface BoundClaim {
   claim: PersistentVolumeClaim

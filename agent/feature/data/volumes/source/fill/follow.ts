@@ -1,6 +1,6 @@
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 import type { SourceContext } from './context.ts'
 import type { FillProgress, ReportProgress } from './fills.ts'
 

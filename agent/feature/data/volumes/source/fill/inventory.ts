@@ -1,7 +1,7 @@
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../../../mesh/tunnel/refusal.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
 import type { HolderReport } from '../../decision/holder-report.ts'
 import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'

@@ -1,6 +1,7 @@
 /** For commands that create a Volume on this node themselves, because no PVC can express its source. */
 
 import { objectWhen } from '../../../../../../api/client/object-when.ts'
+import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import {
   imageBytesFor,
   type ReplicatedVolume,
@@ -22,7 +23,6 @@ import { modeOfClass, volumeSupportOf } from '../../../../../control/object/repl
 import { AdminRefusal } from '../../../../../framework/admin-rpc.ts'
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
-import { ignoreNotFound } from '../../../../../worker/volume/local-path/volume-origin.ts'
 import { classOn, prefersMirror, withMirrorPreference } from '../../control/classes.ts'
 import { nodesOf } from '../../control/node-view.ts'
 import { persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
