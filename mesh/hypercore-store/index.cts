@@ -5,7 +5,4 @@ import rocksdb = require('./rocksdb/rocksdb.ts')
 
 export = Object.assign(rocksdb.RocksDB, {
   ColumnFamily: columnFamily.ColumnFamily,
-  BloomFilterPolicy: columnFamily.BloomFilterPolicy,
-  RibbonFilterPolicy: columnFamily.RibbonFilterPolicy,
-  constants: columnFamily.constants,
 })

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { backlogMs, receiveBuffer, sendBuffer, tuneSocket } from './socket-options.ts'
+import { backlogMs, tuneSocket } from './socket-options.ts'
 import { type Target, targetOf, UdpSender } from './udp-sender.ts'
 
 /** What a UDXSocket needs of UDP, with the traps of Bun.udpSocket (1.4.5) closed. */
@@ -83,22 +83,6 @@ export class DatagramSocket {
     return this.#socket.port
   }
 
-  get receiveBufferBytes(): number {
-    return receiveBuffer.get(this.fd)
-  }
-
-  set receiveBufferBytes(bytes: number) {
-    receiveBuffer.set(this.fd, bytes)
-  }
-
-  get sendBufferBytes(): number {
-    return sendBuffer.get(this.fd)
-  }
-
-  set sendBufferBytes(bytes: number) {
-    sendBuffer.set(this.fd, bytes)
-  }
-
   /** Never throws and never waits: UDP may lose what it cannot send. `ttl` 0 is the socket's own. */
   send(bytes: Uint8Array, port: number, host: string, ttl: number): void {
     if (this.#isClosed) return
@@ -125,10 +109,6 @@ export class DatagramSocket {
 
   addMembership(group: string, interfaceAddress?: string): boolean {
     return this.#socket.addMembership(group, interfaceAddress)
-  }
-
-  dropMembership(group: string, interfaceAddress?: string): boolean {
-    return this.#socket.dropMembership(group, interfaceAddress)
   }
 
   close(): void {

@@ -22,18 +22,11 @@ const bufferBytes = 1024 * 1024
 
 const libc = dlopen('libc.so.6', {
   setsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
-  getsockopt: { args: [FFIType.i32, FFIType.i32, FFIType.i32, FFIType.ptr, FFIType.ptr], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64, FFIType.ptr], returns: FFIType.i32 },
 }).symbols
 
 function set(fd: number, level: number, option: number, value: number): boolean {
   return libc.setsockopt(fd, level, option, ptr(Int32Array.of(value)), 4) === 0
-}
-
-function get(fd: number, option: number): number {
-  const value = new Int32Array(1)
-  libc.getsockopt(fd, SOL_SOCKET, option, ptr(value), ptr(Uint32Array.of(4)))
-  return value[0]!
 }
 
 /** What Bun.udpSocket has no option for. */
@@ -61,14 +54,4 @@ export function backlogMs(fd: number): number {
   if (libc.ioctl(fd, SIOCGSTAMP, arrival) !== 0) return 0
   libc.ioctl(fd, SIOCINQ, nextBytes)
   return nextBytes[0] === 0 ? 0 : Date.now() - Number(arrival[0]! * 1000n + arrival[1]! / 1000n)
-}
-
-export const receiveBuffer = {
-  get: (fd: number) => get(fd, SO_RCVBUF),
-  set: (fd: number, bytes: number) => set(fd, SOL_SOCKET, SO_RCVBUF, bytes),
-}
-
-export const sendBuffer = {
-  get: (fd: number) => get(fd, SO_SNDBUF),
-  set: (fd: number, bytes: number) => set(fd, SOL_SOCKET, SO_SNDBUF, bytes),
 }

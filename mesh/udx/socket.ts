@@ -37,8 +37,6 @@ export class UDXSocket extends EventEmitter {
   readonly streams = new Set<object>()
   readonly counters = new Counters()
   userData: unknown = null
-  /** What the kernel dropped is not told by Bun: unknown. */
-  readonly packetsDroppedByKernel = -1
   /** By default it is opened on any free port when it is first needed. */
   twin: Ipv6Twin | undefined
   readonly #options: UDXSocketOptions
@@ -197,28 +195,8 @@ export class UDXSocket extends EventEmitter {
     this.#active().setTtl(ttl)
   }
 
-  getRecvBufferSize(): number {
-    return this.#active().receiveBufferBytes
-  }
-
-  setRecvBufferSize(bytes: number): void {
-    this.#active().receiveBufferBytes = bytes
-  }
-
-  getSendBufferSize(): number {
-    return this.#active().sendBufferBytes
-  }
-
-  setSendBufferSize(bytes: number): void {
-    this.#active().sendBufferBytes = bytes
-  }
-
   addMembership(group: string, interfaceAddress?: string): boolean {
     return this.#active().addMembership(group, interfaceAddress || undefined)
-  }
-
-  dropMembership(group: string, interfaceAddress?: string): boolean {
-    return this.#active().dropMembership(group, interfaceAddress || undefined)
   }
 
   #open(port: number, host: string): DatagramSocket {

@@ -84,11 +84,6 @@ export class UDXStream extends Duplex {
     return Math.round(this.#engine.send.roundTrip.smoothedMs)
   }
 
-  /** Packets. */
-  get cwnd(): number {
-    return Math.floor(this.#engine.send.congestion.window)
-  }
-
   get inflight(): number {
     return this.#engine.send.flight.bytes
   }
@@ -124,28 +119,6 @@ export class UDXStream extends Duplex {
     return this.counters.packetsReceived
   }
 
-  get localHost(): string | null {
-    return this.socket?.address()?.host ?? null
-  }
-
-  get localFamily(): number {
-    return this.socket?.address()?.family ?? 0
-  }
-
-  get localPort(): number {
-    return this.socket?.address()?.port ?? 0
-  }
-
-  /** udx-native has two modes of sending; here one serves both. */
-  setInteractive(_isInteractive: boolean): void {}
-
-  setKeepalive(ms: number): void {
-    if (this.#isClosed) return
-    this.#engine.send.timer.keepAliveMs = ms
-    if (this.connected && this.#engine.send.isIdle) this.#engine.send.timer.armKeepAlive(performance.now())
-    this.#schedule.plan()
-  }
-
   /** Purely local: UDX has no handshake. */
   connect(
     socket: UDXSocket,
@@ -158,7 +131,7 @@ export class UDXStream extends Duplex {
     if (this.connected) throw new Error('Already connected')
     const { ack } = typeof host === 'object' && host !== null ? host : options
     this.#setRemote(socket, remoteId, port, typeof host === 'string' ? host : undefined)
-    this.#engine.connect(this.remoteId, this.#overheadBytes(), performance.now(), ack)
+    this.#engine.connect(this.remoteId, this.#overheadBytes(), ack)
     socket.addStream(this)
     this.#run()
     this.emit('connect' as 'open')

@@ -29,7 +29,6 @@ export class UDX implements StreamOwner {
   static isIP = isIP
 
   readonly counters = new Counters()
-  readonly packetsDroppedByKernel = -1
   readonly isBlocked: (host: string) => boolean
   readonly aliases: Ipv6Aliases | undefined
   readonly #streams = new Map<number, UDXStream>()

@@ -19,11 +19,6 @@ export class CheckState {
     return this.#state
   }
 
-  /** When the last attempt ended. */
-  get endedMs(): number {
-    return this.#endedMs
-  }
-
   /**
    * Whether this check fails although one that it depends on was seen to pass during the same time. Checks run at different
    * moments, so comparing their states would blame this one just before the other fails and just after it recovers.

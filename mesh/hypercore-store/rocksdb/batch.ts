@@ -135,11 +135,6 @@ export class WriteBatch extends Batch {
     return this.#wait()
   }
 
-  deleteRange(start: Bytes, end: Bytes): Promise<void> {
-    this.tryDeleteRange(start, end)
-    return this.#wait()
-  }
-
   protected async run(): Promise<void> {
     this.state.stats.writeBatches++
     const [first] = this.#operations

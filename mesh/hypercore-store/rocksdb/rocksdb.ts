@@ -80,10 +80,6 @@ export class RocksDB {
     return this._snapshot !== null
   }
 
-  get defaultColumnFamily(): ColumnFamily {
-    return this._columnFamily
-  }
-
   isRoot(): boolean {
     return this === this._state.db
   }
@@ -130,10 +126,6 @@ export class RocksDB {
     return this._state.resume()
   }
 
-  isIdle(): boolean {
-    return this._state.isIdle()
-  }
-
   idle(): Promise<void> {
     return this._state.idle()
   }
@@ -141,11 +133,6 @@ export class RocksDB {
   iterator(range?: IteratorOptions, options?: IteratorOptions): Iterator {
     this.#check()
     return new Iterator(this._state, this._snapshot, { ...range, ...options })
-  }
-
-  async peek(range: IteratorOptions, options?: IteratorOptions): Promise<unknown> {
-    for await (const entry of this.iterator({ ...range, ...options, limit: 1 })) return entry
-    return null
   }
 
   read(options?: BatchOptions): ReadBatch {
@@ -174,12 +161,6 @@ export class RocksDB {
   async delete(key: Bytes): Promise<void> {
     const batch = this.write({ autoDestroy: true })
     batch.tryDelete(key)
-    await batch.flush()
-  }
-
-  async deleteRange(start: Bytes, end: Bytes): Promise<void> {
-    const batch = this.write({ autoDestroy: true })
-    batch.tryDeleteRange(start, end)
     await batch.flush()
   }
 

@@ -86,10 +86,6 @@ export class State {
     this.#idle = null
   }
 
-  isIdle(): boolean {
-    return this.#underWay === 0
-  }
-
   async idle(): Promise<void> {
     while (this.#underWay > 0) {
       this.#idle ??= Promise.withResolvers()

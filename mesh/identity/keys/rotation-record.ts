@@ -54,5 +54,3 @@ export interface Quarantine {
   format: 1
   reason: 'joined' | 'unreachable'
 }
-
-export type KeyRecord = Rotation | SealedKeys | KeyProgress | Quarantine

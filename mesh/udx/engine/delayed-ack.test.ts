@@ -18,7 +18,7 @@ class Line {
     readonly rttMs: number,
     readonly respondAfterMs: number,
   ) {
-    for (const end of this.ends) end.connect(1, 28, 0)
+    for (const end of this.ends) end.connect(1, 28)
   }
 
   /** Writes two chunks in one turn, runs until no timer is left, and returns the packets that were sent. */

@@ -42,7 +42,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])('seed %d: forged packets never throw, and wh
   const random = seededRandom(seed)
   let nowMs = 0
   const engine = new StreamEngine({ nowMs, random })
-  engine.connect(2, 28, nowMs)
+  engine.connect(2, 28)
   let unread = 0
   let datagrams = 0
   const packets = 20_000
@@ -68,7 +68,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])('seed %d: forged packets never throw, and wh
 
 test('a reader that stops is not sent more than its window, whatever the sender does', () => {
   const engine = new StreamEngine({ nowMs: 0, random: Math.random })
-  engine.connect(2, 28, 0)
+  engine.connect(2, 28)
   let unread = 0
   for (let seq = 0; seq < 10_000; seq++) {
     const datagram = Buffer.alloc(headerBytes + 1400)

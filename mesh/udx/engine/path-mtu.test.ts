@@ -16,7 +16,7 @@ class Path {
   #arrivals: { atMs: number; to: number; datagram: Uint8Array }[] = []
 
   constructor(public mtuBytes: number) {
-    for (const end of this.ends) end.connect(1, overheadBytes, 0)
+    for (const end of this.ends) end.connect(1, overheadBytes)
   }
 
   /** `tick` runs every 250 ms. */

@@ -151,8 +151,7 @@ export class SendSide {
   /** The timer's time has come. */
   timeout(nowMs: number): void {
     const kind = this.timer.fire(nowMs)
-    if (kind === 'keep-alive') this.#options.heartbeat()
-    else if (kind === 'window-probe') this.#probeWindow(nowMs)
+    if (kind === 'window-probe') this.#probeWindow(nowMs)
     else if (kind === undefined || this.isIdle) return
     else if (kind === 'reorder') this.#reorderTimeout(nowMs)
     else if (kind === 'tail-probe') this.#tailProbe(nowMs)
@@ -297,7 +296,7 @@ export class SendSide {
   #rearm(nowMs: number): void {
     if (this.isIdle) {
       if (this.#remoteWindow.bytes === 0 && this.queue.bytes > 0) this.timer.armWindowProbe(nowMs, this.roundTrip)
-      else this.timer.armKeepAlive(nowMs)
+      else this.timer.stop()
       return
     }
     if (this.timer.kind === 'reorder') return

@@ -2,7 +2,7 @@ import { ackDelayAllowanceMs } from './delayed-ack.ts'
 import type { RoundTrip } from './round-trip.ts'
 import { distance, type Seq } from './sequence.ts'
 
-type TimerKind = 'retransmission' | 'reorder' | 'tail-probe' | 'window-probe' | 'keep-alive'
+type TimerKind = 'retransmission' | 'reorder' | 'tail-probe' | 'window-probe'
 
 /** Without a round trip measured a tail probe comes after this. */
 const blindProbeMs = 1000
@@ -14,7 +14,6 @@ const maxWindowProbeMs = 5000
 export class SendTimer {
   kind: TimerKind | undefined
   atMs = 0
-  keepAliveMs = 0
   mayTailProbe = true
   /** The packet sent last allows the receiver to delay its acknowledgement. */
   mayAckWait = false
@@ -31,7 +30,6 @@ export class SendTimer {
     if (this.kind === undefined || nowMs < this.atMs) return undefined
     const { kind } = this
     this.kind = undefined
-    if (kind === 'keep-alive') this.armKeepAlive(nowMs)
     return kind
   }
 
@@ -67,12 +65,6 @@ export class SendTimer {
   stopWindowProbe(): void {
     this.#windowProbes = 0
     if (this.kind === 'window-probe') this.kind = undefined
-  }
-
-  /** Also the way to wait for nothing, when no keep-alive is asked for. */
-  armKeepAlive(nowMs: number): void {
-    if (this.keepAliveMs > 0) this.#arm('keep-alive', nowMs, this.keepAliveMs)
-    else this.kind = undefined
   }
 
   allowTailProbe(): void {

@@ -97,7 +97,7 @@ export class StreamEngine {
   }
 
   /** `overheadBytes`: IP and UDP headers (28, for IPv6 48). `ack`: the remote's first seq, 0 but in tests. */
-  connect(remoteId: number, overheadBytes: number, nowMs: number, ack?: Seq): void {
+  connect(remoteId: number, overheadBytes: number, ack?: Seq): void {
     this.#remoteId = remoteId
     this.#isConnected = true
     this.send.overheadBytes = overheadBytes
@@ -106,7 +106,7 @@ export class StreamEngine {
       this.send.windowSeq = ack
     }
     if (this.#acksDue > 0) this.#acknowledge()
-    this.send.timer.armKeepAlive(nowMs)
+    this.send.timer.stop()
   }
 
   /** From now on packets go to another stream id (and, by the shell, another address). */

@@ -12,8 +12,8 @@ const chunk = new Uint8Array(16 * 1024)
 function throughput(bytesPerMs: number, turnMs: number): number {
   const random = seededRandom(1)
   const [sender, receiver] = [new StreamEngine({ nowMs: 0, random }), new StreamEngine({ nowMs: 0, random })]
-  sender.connect(2, 28, 0)
-  receiver.connect(1, 28, 0)
+  sender.connect(2, 28)
+  receiver.connect(1, 28)
   const path: { atMs: number; datagram: Uint8Array }[] = []
   const runMs = 1000
   let [freeAtMs, received] = [0, 0]

@@ -207,10 +207,3 @@ export function isIpv6(value: string): boolean {
 function groupsOf(text: string): string[] {
   return text === '' ? [] : text.split(':')
 }
-
-export function cidr(value: string): string[] {
-  const match = /^(.+)\/(\d{1,3})$/.exec(value)
-  const limit = match && (isIpv4(match[1]!) ? 32 : isIpv6(match[1]!) ? 128 : -1)
-  if (match && Number(match[2]) <= limit!) return []
-  return ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)']
-}

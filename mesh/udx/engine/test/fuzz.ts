@@ -94,7 +94,7 @@ export function fuzzStream(seed: number, totalBytes?: number): FuzzResult {
   const seq = random() < 0.5 ? 0xffffff80 : 0
   const size = () => totalBytes ?? 50_000 + Math.floor(random() * 700_000)
   const ends = [new End(3, size(), random, seq), new End(5, size(), random, seq)] as const
-  for (const [index, end] of ends.entries()) end.engine.connect(index === 0 ? 2 : 1, udpOverheadBytes, 0, seq)
+  for (const [index, end] of ends.entries()) end.engine.connect(index === 0 ? 2 : 1, udpOverheadBytes, seq)
   const pausing = random() < 0.4
   const arrivals: Arrival[] = []
   const result: FuzzResult = {
