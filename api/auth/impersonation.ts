@@ -1,3 +1,4 @@
+import { percentDecoded } from '../object/percent-decoded.ts'
 import { badRequest } from '../object/status.ts'
 import { credentialOf, type UserInfo } from '../object/user.ts'
 import { dnsLabel, dnsSubdomain } from '../schema/validation/rule/format.ts'
@@ -64,17 +65,9 @@ function extraOf(headers: Headers): Record<string, string[]> {
   const extra = new Map<string, string[]>()
   headers.forEach((value, header) => {
     if (!header.startsWith('impersonate-extra-')) return
-    const key = unescaped(header.slice('impersonate-extra-'.length))
+    // What is no escape stands for itself. Upstream: unescapeExtraKey.
+    const key = percentDecoded(header.slice('impersonate-extra-'.length))
     extra.set(key, [...(extra.get(key) ?? []), ...valuesOf(value)])
   })
   return Object.fromEntries(extra)
-}
-
-/** What is no escape stands for itself. Upstream: unescapeExtraKey. */
-function unescaped(key: string): string {
-  try {
-    return decodeURIComponent(key)
-  } catch {
-    return key
-  }
 }

@@ -246,7 +246,7 @@ function ethernetOf(body: Uint8Array, hardware: Uint8Array | undefined): Link['e
   return { hardware: hardware.toHex(), hasCarrier: (linkFlags & lowerUp) !== 0 }
 }
 
-function ignoring(ignored: number[], action: () => void): void {
+export function ignoring(ignored: number[], action: () => void): void {
   try {
     action()
   } catch (error) {

@@ -10,7 +10,8 @@ import {
   uint16BigEndian,
   uint32,
 } from './message.ts'
-import { errnos, families, NetlinkError, NetlinkSocket } from './socket.ts'
+import { ignoring } from './route.ts'
+import { errnos, families, NetlinkSocket } from './socket.ts'
 
 export interface VxlanLink {
   name: string
@@ -73,7 +74,7 @@ export class VxlanNetlink {
   /** Removes a device, with its routes and neighbours; one that is not there is fine. */
   removeLink(name: string): void {
     const body = concatenate(new Uint8Array(16), encodeAttributes([[linkAttributes.name, text(name)]]))
-    ignoring(errnos.ENODEV, () => this.#socket.request(`remove device ${name}`, messageTypes.deleteLink, 0, body))
+    ignoring([errnos.ENODEV], () => this.#socket.request(`remove device ${name}`, messageTypes.deleteLink, 0, body))
   }
 
   /** Adds or changes a neighbour of a device. */
@@ -98,7 +99,7 @@ export class VxlanNetlink {
     const resolved = neighbourBody(familyOf(address) === 'IPv4' ? 2 : 10, link, 0, 0, address, hardwareAddress)
     const forwarded = neighbourBody(bridgeFamily, link, 0, selfFlag, remote, hardwareAddress)
     for (const body of [resolved, forwarded])
-      ignoring(errnos.ENOENT, () => this.#socket.request('remove neighbour', messageTypes.deleteNeighbour, 0, body))
+      ignoring([errnos.ENOENT], () => this.#socket.request('remove neighbour', messageTypes.deleteNeighbour, 0, body))
   }
 
   close(): void {
@@ -128,12 +129,4 @@ function neighbourBody(
     [neighbourAttributes.hardwareAddress, hardwareAddress],
   ])
   return concatenate(fixed, attributes)
-}
-
-function ignoring(errno: number, action: () => void): void {
-  try {
-    action()
-  } catch (error) {
-    if (!(error instanceof NetlinkError) || error.errno !== errno) throw error
-  }
 }

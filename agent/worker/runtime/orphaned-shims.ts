@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { normalize } from 'node:path'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { readText } from '../host/kernel-files.ts'
 import { containerdHeaders, type RuntimeConnection, runtimeMessage } from './connection.ts'
 import { Status } from './generated/github.com/containerd/containerd/api/types/task/task_pb.ts'
 import { endTask } from './orphaned-task.ts'
@@ -94,10 +95,10 @@ export class OrphanedShims {
 function strayProcesses(shims: Map<number, string>, known: Set<string>): Map<number, (log: Logger) => void> {
   const strays = new Map<number, (log: Logger) => void>()
   const pids = readdirSync('/proc').map(Number).filter(Boolean)
-  const byParent = Map.groupBy(pids, (pid) => Number(/^.*\) \S (\d+)/s.exec(read(`/proc/${pid}/stat`))?.[1]))
+  const byParent = Map.groupBy(pids, (pid) => Number(/^.*\) \S (\d+)/s.exec(readText(`/proc/${pid}/stat`))?.[1]))
   // A container's cgroup is named after its ID.
   const isKnown = (pid: number) =>
-    (read(`/proc/${pid}/cgroup`).match(/[0-9a-f]{64}/g) ?? []).some((id) => known.has(id))
+    (readText(`/proc/${pid}/cgroup`).match(/[0-9a-f]{64}/g) ?? []).some((id) => known.has(id))
   for (const [shim, firstId] of shims) {
     const children = byParent.get(shim) ?? []
     const unknown = children.filter((pid) => !isKnown(pid))
@@ -128,12 +129,4 @@ export function shimsOf(socketPath: string): Map<number, string> {
       .filter(([, words]) => normalize(words[words.indexOf('-address') + 1] ?? '') === socketPath)
       .map(([pid, words]) => [pid, words[words.indexOf('-id') + 1] ?? '']),
   )
-}
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'utf8')
-  } catch {
-    return ''
-  }
 }

@@ -10,6 +10,7 @@ import {
   toBinary,
 } from '@bufbuild/protobuf'
 import { Code, ConnectError } from '@connectrpc/connect'
+import { percentDecoded } from '../../../api/object/percent-decoded.ts'
 import type { SocketSession } from './socket-session.ts'
 
 /** A flag for compression, and the length of the message. */
@@ -55,7 +56,8 @@ function exchange(session: SocketSession, path: string, request: Buffer, timeout
     const status = ending['grpc-status']
     if (status === '0') resolve(Buffer.concat(chunks))
     else if (status === undefined) lost('the call ended without a gRPC status')
-    else reject(new ConnectError(decoded(String(ending['grpc-message'] ?? '')), codeOf(Number(status))))
+    // gRPC asks clients to show a message whose encoding is broken as it is.
+    else reject(new ConnectError(percentDecoded(String(ending['grpc-message'] ?? '')), codeOf(Number(status))))
   }
   const headers = { 'content-type': 'application/grpc', te: 'trailers', 'grpc-timeout': `${Math.ceil(timeoutMs)}m` }
   session
@@ -71,12 +73,3 @@ function exchange(session: SocketSession, path: string, request: Buffer, timeout
 }
 
 const codeOf = (status: number): Code => (status in Code ? status : Code.Unknown)
-
-function decoded(message: string): string {
-  try {
-    return decodeURIComponent(message)
-  } catch {
-    // gRPC asks clients to show a message whose encoding is broken as it is.
-    return message
-  }
-}

@@ -3,6 +3,7 @@
  * out what the server chose. Upstream: pkg/registry/core/service, dropTypeDependentFields and patchAllocatedValues.
  */
 import { isEqualJson } from '../../object/json-value.ts'
+import { isExternallyAccessible } from '../../schema/default/core.ts'
 import type { Service, ServiceSpec } from '../../schema/generated/types/core-v1.ts'
 
 export const needsClusterIp = ({ type }: ServiceSpec) => type !== 'ExternalName'
@@ -17,10 +18,6 @@ export const mayHaveNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' |
 /** Asked by load balancers, which send only to nodes that have a pod of the service. */
 export function needsHealthCheckNodePort({ type, externalTrafficPolicy }: ServiceSpec): boolean {
   return type === 'LoadBalancer' && externalTrafficPolicy === 'Local'
-}
-
-function isExternal({ type, externalIPs }: ServiceSpec): boolean {
-  return type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && Boolean(externalIPs?.length))
 }
 
 /**
@@ -75,7 +72,7 @@ function dropOfOldType(spec: ServiceSpec, before: ServiceSpec): void {
   drop(needsClusterIp, 'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy')
   drop(needsHealthCheckNodePort, 'healthCheckNodePort')
   drop(isBalanced, 'allocateLoadBalancerNodePorts', 'loadBalancerClass')
-  drop(isExternal, 'externalTrafficPolicy')
+  drop(isExternallyAccessible, 'externalTrafficPolicy')
   if (!mayHaveNodePorts(before) || mayHaveNodePorts(spec)) return
   const old = nodePortsOf(before)
   if ([...nodePortsOf(spec)].every((port) => old.has(port))) for (const port of spec.ports ?? []) delete port.nodePort

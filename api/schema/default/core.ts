@@ -22,7 +22,7 @@ function service({ spec, status }: core.Service): void {
   for (const ingress of status?.loadBalancer?.ingress ?? []) if (ingress.ip) ingress.ipMode ??= 'VIP'
 }
 
-function isExternallyAccessible({ type, externalIPs }: core.ServiceSpec): boolean {
+export function isExternallyAccessible({ type, externalIPs }: core.ServiceSpec): boolean {
   return type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && Boolean(externalIPs?.length))
 }
 

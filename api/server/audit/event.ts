@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { percentDecoded } from '../../object/percent-decoded.ts'
 import type { Status } from '../../object/status.ts'
 import type { UserInfo } from '../../object/user.ts'
 import type { RequestInfo } from '../request/request-info.ts'
@@ -92,18 +93,10 @@ export function shownTarget(target: string): string {
   const parameters = target.slice(mark + 1).split('&')
   const shown = parameters.map((parameter) => {
     const equals = parameter.indexOf('=')
-    const isSecret = equals > 0 && secretName.test(decoded(parameter.slice(0, equals)))
+    const isSecret = equals > 0 && secretName.test(percentDecoded(parameter.slice(0, equals)))
     return isSecret ? `${parameter.slice(0, equals)}=***` : parameter
   })
   return `${target.slice(0, mark + 1)}${shown.join('&')}`
-}
-
-function decoded(name: string): string {
-  try {
-    return decodeURIComponent(name)
-  } catch {
-    return name
-  }
 }
 
 /** As Kubernetes' MicroTime. */

@@ -1,6 +1,7 @@
 import type { FieldValidation } from '../../codec/body.ts'
 import { humanDuration } from '../../codec/printer/text.ts'
 import type { Attributes } from '../../object/access-attributes.ts'
+import { percentDecoded } from '../../object/percent-decoded.ts'
 import { shortened } from '../../object/short-text.ts'
 import { maxReasonLength, trailersText } from '../../object/trailers.ts'
 import type { UserInfo } from '../../object/user.ts'
@@ -16,15 +17,6 @@ import type { Upload } from './uploads.ts'
 /** Warnings of a response, and characters of each: less than upstream allows, so that headers stay small. */
 const maxWarnings = 20
 const maxWarningLength = 1024
-
-/** Headers are ASCII. What is not encoded is meant as it stands: `50% more`. */
-function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
-}
 
 /** One request on its way through the pipeline. */
 export class Call {
@@ -142,6 +134,7 @@ export class Call {
     const session = headers.get('kubectl-session') ?? undefined
     const tool = (session && headers.get('kubectl-command')) || manager
     const said = headers.get('skein-message')
+    // Headers are ASCII. What is not encoded is meant as it stands: `50% more`.
     const reason = said === null ? undefined : percentDecoded(said)
     if (reason && reason.length > maxReasonLength) {
       this.warn(`the history keeps the first ${maxReasonLength} characters of Skein-Message`)

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { PersistentVolume } from '../../../../api/schema/generated/types/core-v1.ts'
 import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
+import { readText } from '../../host/kernel-files.ts'
 
 /** A block device as the kernel describes it. */
 export interface BlockDevice {
@@ -41,11 +42,7 @@ export const isKernelName = (path: string): boolean =>
 
 /** Empty if this kind of device has no such attribute. */
 function attribute(folder: string, name: string): string {
-  try {
-    return readFileSync(join(folder, name), 'utf8').trim()
-  } catch {
-    return ''
-  }
+  return readText(join(folder, name))
 }
 
 /**

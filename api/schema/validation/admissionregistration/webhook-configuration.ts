@@ -6,15 +6,13 @@ import type {
   ValidatingWebhookConfiguration,
 } from '../../generated/types/admissionregistration-v1.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
-import { dns1035Label, dnsSubdomain } from '../rule/format.ts'
+import { dnsSubdomain } from '../rule/format.ts'
 import { validateSelector } from '../rule/metadata.ts'
-import { validateClientConfig } from '../rule/webhook.ts'
+import { validateClientConfig, validateReviewVersions } from '../rule/webhook.ts'
 import { matchPolicies, validateMatchConditions, validateRule } from './match.ts'
 
 export const failurePolicies = ['Fail', 'Ignore']
 export const reinvocationPolicies = ['IfNeeded', 'Never']
-/** Versions of AdmissionReview that a server may send. */
-const reviewVersions = ['v1', 'v1beta1']
 
 export function validateWebhooks(
   { webhooks = [] }: MutatingWebhookConfiguration | ValidatingWebhookConfiguration,
@@ -47,7 +45,12 @@ function validateWebhook(hook: MutatingWebhook | ValidatingWebhook, path: string
   }
   validateClientConfig(hook.clientConfig ?? {}, `${path}.clientConfig`, errors)
   validateMatchConditions(hook.matchConditions, `${path}.matchConditions`, errors)
-  validateReviewVersions(hook.admissionReviewVersions ?? [], `${path}.admissionReviewVersions`, errors)
+  validateReviewVersions(
+    hook.admissionReviewVersions ?? [],
+    `${path}.admissionReviewVersions`,
+    errors,
+    'must specify one of v1, v1beta1',
+  )
 }
 
 function validateName(name: string, path: string, errors: FieldErrors): void {
@@ -59,21 +62,5 @@ function validateName(name: string, path: string, errors: FieldErrors): void {
   if (wrong.length > 0) errors.invalid(path, name, wrong.join(','))
   else if (name.split('.', 3).length < 3) {
     errors.invalid(path, name, 'should be a domain with at least three segments separated by dots')
-  }
-}
-
-function validateReviewVersions(versions: string[], path: string, errors: FieldErrors): void {
-  if (versions.length === 0) {
-    errors.required(path, `must specify one of ${reviewVersions.join(', ')}`)
-    return
-  }
-  const seen = new Set<string>()
-  for (const [i, version] of versions.entries()) {
-    if (seen.has(version)) errors.invalid(`${path}[${i}]`, version, 'duplicate version')
-    else errors.invalidAll(`${path}[${i}]`, version, dns1035Label(version))
-    seen.add(version)
-  }
-  if (!versions.some((version) => reviewVersions.includes(version))) {
-    errors.invalid(path, versions, `must include at least one of ${reviewVersions.join(', ')}`)
   }
 }

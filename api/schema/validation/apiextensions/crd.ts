@@ -9,7 +9,7 @@ import type {
 import type { FieldErrors } from '../rule/field-error.ts'
 import { dns1035Label, dnsSubdomain } from '../rule/format.ts'
 import { parseUrl } from '../rule/url.ts'
-import { validateClientConfig } from '../rule/webhook.ts'
+import { validateClientConfig, validateReviewVersions } from '../rule/webhook.ts'
 import { sharedByVersions, validateVersionParts } from './version.ts'
 
 export function validateCrd(definition: CustomResourceDefinition, errors: FieldErrors): void {
@@ -149,22 +149,6 @@ function validateConversion(conversion: CustomResourceConversion, path: string, 
   if (clientConfig) validateClientConfig(clientConfig, configPath, errors)
   else errors.required(configPath, 'required when strategy is set to Webhook')
   validateReviewVersions(versions, versionsPath, errors)
-}
-
-function validateReviewVersions(versions: string[], path: string, errors: FieldErrors): void {
-  if (versions.length === 0) {
-    errors.required(path)
-    return
-  }
-  const seen = new Set<string>()
-  for (const [i, version] of versions.entries()) {
-    if (seen.has(version)) errors.invalid(`${path}[${i}]`, version, 'duplicate version')
-    else errors.invalidAll(`${path}[${i}]`, version, dns1035Label(version))
-    seen.add(version)
-  }
-  if (!seen.has('v1') && !seen.has('v1beta1')) {
-    errors.invalid(path, versions, 'must include at least one of v1, v1beta1')
-  }
 }
 
 /** Objects may still be stored in a former storage version, so it must stay listed until they are migrated. */

@@ -1,7 +1,7 @@
 /** Where the API server asks somebody else. Upstream: k8s.io/apiserver/pkg/util/webhook/validation.go. */
 import type { ServiceReference, WebhookClientConfig } from '../../generated/types/admissionregistration-v1.ts'
 import type { FieldErrors } from './field-error.ts'
-import { dnsSubdomain, portNumber } from './format.ts'
+import { dns1035Label, dnsSubdomain, portNumber } from './format.ts'
 import { parseUrl } from './url.ts'
 
 /** Either a URL or a service. */
@@ -43,5 +43,24 @@ function validateWebhookService(service: ServiceReference, at: string, errors: F
   for (const [i, segment] of segments.entries()) {
     if (segment === '') wrong(`segment[${i}] may not be empty`)
     else for (const detail of dnsSubdomain(segment)) wrong(`segment[${i}]: ${detail}`)
+  }
+}
+
+/** Versions of AdmissionReview and ConversionReview that a server may send. */
+const reviewVersions = ['v1', 'v1beta1']
+
+export function validateReviewVersions(versions: string[], path: string, errors: FieldErrors, emptyDetail = ''): void {
+  if (versions.length === 0) {
+    errors.required(path, emptyDetail)
+    return
+  }
+  const seen = new Set<string>()
+  for (const [i, version] of versions.entries()) {
+    if (seen.has(version)) errors.invalid(`${path}[${i}]`, version, 'duplicate version')
+    else errors.invalidAll(`${path}[${i}]`, version, dns1035Label(version))
+    seen.add(version)
+  }
+  if (!versions.some((version) => reviewVersions.includes(version))) {
+    errors.invalid(path, versions, `must include at least one of ${reviewVersions.join(', ')}`)
   }
 }

@@ -1,0 +1,8 @@
+/** Text whose encoding is broken stays as it is. */
+export function percentDecoded(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
