@@ -1,6 +1,6 @@
 import type { ByteString } from './backend.ts'
 
-// hypercore-storage 3.3 stores a core's data under TL_DATA, UINT(data pointer), the kind of data, and what that kind needs.
+// hypercore-storage stores a core's data under TL_DATA, UINT(data pointer), the kind of data, and what that kind needs.
 const dataPrefix = 4
 const hintsKind = 2
 const blockKind = 3

@@ -31,7 +31,6 @@ export async function learnVoters(place: Place, known: KnownConfiguration): Prom
   const storage = openStorage(directory, logger)
   try {
     const core = await openOperationsCoreIn(storage, seed, generation)
-    core.core.autoClose = false
     const operations = await Operations.open(core)
     const { length, lastTerm } = operations
     await operations.close()

@@ -201,7 +201,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
   async clear(ranges: readonly (readonly [number, number])[]): Promise<void> {
     await this.#operations.clear(ranges)
     // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
-    if (this.featureLevel < compactStorageLevel && this.damage?.operations.length) await this.#storage.db.compactRange()
+    if (this.featureLevel < compactStorageLevel && this.damage?.operations.length) await this.#storage.compact()
   }
 
   find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {
@@ -212,7 +212,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
     const { applied } = this.#driver.status
     await this.#operations.flush()
     await this.#raftLog.discardThrough(applied)
-    await this.#storage.db.compactRange()
+    await this.#storage.compact()
   }
 
   /** Hands leadership to another voter, if this node has it. */

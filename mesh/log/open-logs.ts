@@ -12,7 +12,6 @@ export async function openLogs(
 ): Promise<{ operations: Operations; raftLog: RaftLog }> {
   const { seed, generation, secret, cluster, voters } = options
   const core = await openOperationsCoreIn(storage, seed, generation)
-  core.core.autoClose = false
   options.damage?.attach(core)
   const operations = await Operations.open(core, options.knownFeatureLevel)
   const configuration = { voters: [...voters], outgoing: [], learners: [] }

@@ -28,7 +28,6 @@ export async function openStoredLog(
   try {
     await storage.ready()
     const core = await openOperationsCoreIn(storage, seed, generation)
-    core.core.autoClose = false
     const operations = await Operations.open(core)
     const { tail, configuration } = (await RaftLog.exists(storage, secret))
       ? await readTail(operations, { storage, secret, cluster })

@@ -1,12 +1,13 @@
 import { expect, spyOn, test } from 'bun:test'
 import { DhtNode } from './dht-node.ts'
+import { serverSocketOf } from './internals/dht-rpc.ts'
 
 test('a node that is named again is known once', async () => {
   const host = '127.0.0.1'
   const node = new DhtNode({ host, port: [0, 0], bootstrap: [] })
   const other = new DhtNode({ host, port: [0, 0], bootstrap: [] })
   await Promise.all([node.fullyBootstrapped(), other.fullyBootstrapped()])
-  const address = { host, port: other.io.serverSocket!.address().port }
+  const address = { host, port: serverSocketOf(other).address().port }
   for (let count = 0; count < 3; count++) node.addNode(address)
   const known = node.toArray({ limit: 10 })
   await Promise.all([node.destroy({ force: true }), other.destroy({ force: true })])
@@ -19,7 +20,7 @@ test('a home with a backlog drops new dials, serves those under way, and then ta
   const client = new DhtNode({ host, port: [0, 0], bootstrap: [] })
   try {
     await Promise.all([home.fullyBootstrapped(), client.fullyBootstrapped()])
-    const address = { host, port: home.io.serverSocket!.address().port }
+    const address = { host, port: serverSocketOf(home).address().port }
     const routed = spyOn((home as unknown as { _router: { onpeerhandshake(): void } })._router, 'onpeerhandshake')
     const warnings: unknown[] = []
     home.log = { ...home.log, warn: (_, fields) => warnings.push(fields) }

@@ -18,20 +18,16 @@ import { isAlias } from '../udx/ipv6-aliases.ts'
 import type { UDXStream } from '../udx/stream.ts'
 import type { BootstrapNodes } from './dht/bootstrap-nodes.ts'
 import { DeferredSearch, noSearch } from './dht/deferred-search.ts'
-import { replaceTimers } from './dht/idle-timers.ts'
-import { speedUpRandomPunches } from './dht/random-punch.ts'
 import { RequestTimeout } from './dht/request-timeout.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
+import { addSearchStart, checkHost, ignoreOutsideHosts, replaceTimers } from './internals/dht-rpc.ts'
+import { commands, fromClient, rawStreamsOf, speedUpRandomPunches } from './internals/hyperdht.ts'
 
-/** Of HyperDHT's commands. */
-const peerHandshake = 0
-/** The mode, in the second byte of a handshake's value, with which a dial begins. */
-const fromClient = 0
 /** A dial passes its rendezvous about ten times, and its requests are repeated after a second. */
 const maxBacklogMs = 300
 const overloadLogIntervalMs = 600_000
 /** Anybody's values, kept for two days: we need none, and 65,536 of them are 190 MB. */
-const putCommands = [6, 8]
+const putCommands = [commands.mutablePut, commands.immutablePut]
 /** The link's pings cover a relay's control connection: they use the same sockets, and notice when the relay fails. */
 export const relayKeepAliveMs = 3600_000
 /** A handshake through a home crosses the dialler's line and the peer's line twice each. */
@@ -41,7 +37,7 @@ const handshakeSlackMs = 300
 /**
  * A HyperDHT node with bounded handshakes (`HandshakeLimiter`), that knows which of its streams run through a relay. HyperDHT
  * opens a control connection to the relay first, and says nothing of it to those above; but it does so by `connect(key)`
- * without options (hyperdht 6.34), and a relayed stream has the same remote address as its control connection.
+ * without options, and a relayed stream has the same remote address as its control connection.
  */
 export class DhtNode extends HyperDHT {
   /** Where a relay stands, which saves the search in the DHT. */
@@ -66,6 +62,8 @@ export class DhtNode extends HyperDHT {
     super(options)
     replaceTimers(this)
     speedUpRandomPunches(this)
+    ignoreOutsideHosts(this, isAlias)
+    addSearchStart(this, () => this.#firstBootstrapNode())
   }
 
   /** The round trip that a dial should allow for: that to the nearest rendezvous, or more while responses are slow. */
@@ -106,7 +104,7 @@ export class DhtNode extends HyperDHT {
   ): Promise<Reply> {
     const reply = super.request(request, to, options)
     const session = options?.session
-    if (request.command === peerHandshake && session !== undefined) {
+    if (request.command === commands.peerHandshake && session !== undefined) {
       const settled = () => this.#searches.get(session)?.settled()
       reply.then(settled, settled)
     }
@@ -117,50 +115,30 @@ export class DhtNode extends HyperDHT {
   override ping(address: Address, options?: RequestOptions): Promise<Reply> {
     const reply = super.ping(address, options)
     reply.catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'REQUEST_TIMEOUT') this.checkHost(address.host)
+      if (error.code === 'REQUEST_TIMEOUT') checkHost(this, address.host)
     })
     return reply
   }
 
-  override async *_resolveBootstrapNodes(): AsyncGenerator<Address> {
-    yield* super._resolveBootstrapNodes()
+  async #firstBootstrapNode(): Promise<Reply['from'] | undefined> {
     if (this.bootstrapNodes.length > 0 || this.toArray({ limit: 1 }).length > 0) return
     const first = await this.bootstrapping?.first()
-    if (first !== undefined) yield { ...first, id: nodeId(first) } as Address
+    return first && { ...first, id: nodeId(first) }
   }
 
   /** A stream that both ends have ended waits for a last acknowledgement, which a relay that has let go never forwards. */
   override destroy(options?: { force?: boolean }): Promise<void> {
-    const streams = [...(this as unknown as { rawStreams: Iterable<UDXStream> }).rawStreams]
-    for (const stream of streams) if (stream.destroying) stream._predestroy()
+    for (const stream of rawStreamsOf(this)) if (stream.destroying) stream._predestroy()
     return super.destroy(options)
-  }
-
-  /** An alias is not this node's outside address. */
-  override _natAdd(host: string, port: number): void {
-    if (!isAlias(host)) super._natAdd(host, port)
-  }
-
-  /** No node has answered a search. Otherwise each later search would wait for 20 more entries of the table. */
-  clearTable(): void {
-    for (const node of this.nodes.toArray()) this._removeNode(node)
-  }
-
-  /** Removes those nodes of a host from the routing table that no longer answer. */
-  checkHost(host: string): void {
-    for (const node of this.nodes.toArray()) {
-      // Not those that have answered or were checked in the last 5 to 10 s.
-      if (node.host === host && node.pinged < this._tick - 1) this._check(node)
-    }
   }
 
   override onrequest(request: Request): boolean {
     const { command, target, from, value } = request
     if (putCommands.includes(command)) return false
-    if (command === peerHandshake && target !== null && this.#isServer(target)) {
+    if (command === commands.peerHandshake && target !== null && this.#isServer(target)) {
       // As lost: who means it asks again.
       if (!this.#limiter.tryAcquire(from.host, performance.now())) return true
-    } else if (command === peerHandshake && value?.[1] === fromClient && receiveBacklogMs() > maxBacklogMs) {
+    } else if (command === commands.peerHandshake && value?.[1] === fromClient && receiveBacklogMs() > maxBacklogMs) {
       // An overloaded home drops new dials, so that those under way can finish.
       this.#noteDroppedDial()
       return true
@@ -168,7 +146,7 @@ export class DhtNode extends HyperDHT {
     return super.onrequest(request)
   }
 
-  /** dht-rpc 6.27 would list a known node twice, never hear from the older entry again, and then drop the node from its table. */
+  /** dht-rpc would list a known node twice, never hear from the older entry again, and then drop the node from its table. */
   override addNode(address: Address): void {
     const known = this.toArray({ limit: Number.POSITIVE_INFINITY })
     if (!known.some(({ host, port }) => host === address.host && port === address.port)) super.addNode(address)

@@ -5,11 +5,11 @@ import { within } from '../clock/deadline.ts'
 import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import type { Ipv6Aliases } from '../udx/ipv6-aliases.ts'
-import type { UDXSocket } from '../udx/socket.ts'
 import { UDX } from '../udx/udx.ts'
 import { BootstrapNodes, type BootstrapOptions } from './dht/bootstrap-nodes.ts'
 import { DhtNode } from './dht-node.ts'
 import { isGlobal } from './endpoint.ts'
+import { serverSocketOf } from './internals/dht-rpc.ts'
 import { bindError, Rendezvous } from './rendezvous.ts'
 import { RendezvousPlugin } from './rendezvous-plugin.ts'
 import type { SharedIpv6 } from './swarm-options.ts'
@@ -66,7 +66,7 @@ export async function openNode(options: OpenNodeOptions): Promise<OpenNode> {
   const node = new DhtNode({ host, port: range, anyPort: port === 0, bootstrap: [], keyPair, udx })
   node.bootstrapping = new BootstrapNodes(node, bootstrap)
   await bind(node, host, port)
-  options.bound?.(node.io.serverSocket!.address().port)
+  options.bound?.(serverSocketOf(node).address().port)
   const bootstrapped = node.fullyBootstrapped()
   await within(bootstrapPatienceMs, bootstrapped, () => new Error('late')).catch(() => {})
   if (options.isBrief) return { node, plugin: registerPlugin(node) }
@@ -75,7 +75,7 @@ export async function openNode(options: OpenNodeOptions): Promise<OpenNode> {
   const presumed = isAlone && options.mayPresume ? globalAddress() : undefined
   const publicHost = seen !== null && isGlobal(seen.host) ? seen.host : presumed
   if (publicHost === undefined) return { node, plugin: registerPlugin(node) }
-  const boundPort = node.io.serverSocket!.address().port
+  const boundPort = serverSocketOf(node).address().port
   await node.destroy({ force: true })
   return openPublic(options, publicHost, boundPort)
 }
@@ -88,7 +88,7 @@ async function openPublic(options: OpenNodeOptions, publicHost: string, port: nu
   node.log = log
   node.bootstrapping = new BootstrapNodes(node, bootstrap)
   await bind(node, host, port)
-  const socket = node.io.serverSocket as unknown as UDXSocket
+  const socket = serverSocketOf(node)
   socket.twin = ipv6?.share((...received) => socket.receiveFromIpv6(...received))
   options.bound?.(port)
   await within(bootstrapPatienceMs, node.fullyBootstrapped(), () => new Error('late')).catch(() => {})
@@ -112,7 +112,7 @@ async function bind(node: DhtNode, host: string, port: number): Promise<void> {
   try {
     await node.bind()
   } catch (error) {
-    // dht-rpc 6.27 cannot destroy a node that failed to bind: that rejects with the same error.
+    // dht-rpc cannot destroy a node that failed to bind: that rejects with the same error.
     await node.destroy({ force: true }).catch(() => {})
     throw bindError(error, host, port)
   }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { Address } from 'hyperdht'
-import Plugin from 'hyperdht/lib/plugin.js'
+import { Plugin } from './internals/hyperdht.ts'
 import { probeTokenBytes, sendProbe } from './probe.ts'
 
 /** A blind relay: the key that it answers to, and where. */

@@ -3,6 +3,7 @@ import HyperDHT from 'hyperdht'
 import { testAsRoot } from '../../test/lab/as-root.ts'
 import { run } from '../../test/lab/command.ts'
 import { silentLogger } from '../logger/logger.ts'
+import { serverSocketOf } from './internals/dht-rpc.ts'
 import { probe } from './reachability.ts'
 import { maxRelayClientsPerKey, Rendezvous } from './rendezvous.ts'
 import { RendezvousPlugin } from './rendezvous-plugin.ts'
@@ -46,7 +47,7 @@ test('it tells a node at which address it is seen and whether its port is reache
   const { address } = await open()
   const { node, plugin } = client(address.port)
   await node.bind()
-  expect(await probe(node.io.serverSocket!, plugin, [address])).toBe(host)
+  expect(await probe(serverSocketOf(node), plugin, [address])).toBe(host)
   const deaf = { address: () => ({ host, port: 1 }), on() {}, off() {} }
   expect(await probe(deaf, plugin, [address])).toBeUndefined()
 })

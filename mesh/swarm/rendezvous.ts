@@ -9,6 +9,7 @@ import type { UDXSocket } from '../udx/socket.ts'
 import { UDX } from '../udx/udx.ts'
 import { Announcer } from './dht/announcer.ts'
 import { DhtNode } from './dht-node.ts'
+import { serverSocketOf } from './internals/dht-rpc.ts'
 import { type Offer, RendezvousPlugin } from './rendezvous-plugin.ts'
 
 /** How a rendezvous serves nodes that have only IPv6. */
@@ -100,7 +101,7 @@ export class Rendezvous {
 
   /** Where the relay is reached. */
   get socket(): Socket {
-    return this.#nodes[0]!.io.serverSocket!
+    return serverSocketOf(this.#nodes[0]!)
   }
 
   /** Pairs of peers whose traffic goes by this relay just now, and who is connected to it. */
@@ -126,13 +127,13 @@ export class Rendezvous {
     try {
       await node.bind()
     } catch (error) {
-      // dht-rpc 6.27 cannot destroy a node that failed to bind: that rejects with the same error.
+      // dht-rpc cannot destroy a node that failed to bind: that rejects with the same error.
       await node.destroy({ force: true }).catch(() => {})
       throw bindError(error, host, port)
     }
     this.#nodes.push(node)
     try {
-      if (ipv6 !== undefined) (node.io.serverSocket as unknown as UDXSocket).bindTwin(port, ipv6.host)
+      if (ipv6 !== undefined) serverSocketOf(node).bindTwin(port, ipv6.host)
     } catch (error) {
       throw bindError(error, ipv6!.host, port)
     }

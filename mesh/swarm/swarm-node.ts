@@ -7,6 +7,7 @@ import { relayKeepAliveMs } from './dht-node.ts'
 import { CandidateHandshake, type HomeExchange } from './direct/candidate-exchange.ts'
 import { DiscoveryCache } from './discovery-cache.ts'
 import { formatEndpoint, isGlobal, resolveEndpoints } from './endpoint.ts'
+import { allowOnlyHosts, checkHost, serverSocketOf } from './internals/dht-rpc.ts'
 import { Ipv6Rendezvous } from './ipv6/ipv6-rendezvous.ts'
 import { publicEndpoints } from './ipv6/public-endpoints.ts'
 import { type OpenNode, openNode } from './open-node.ts'
@@ -213,7 +214,7 @@ export class SwarmNode {
     const { node } = open
     const own = open.publicAddress && formatEndpoint(open.publicAddress)
     let isTested = false
-    // Each search in a small DHT waits for all bootstrap nodes: for seconds where one is off (dht-rpc 6.27).
+    // Each search in a small DHT waits for all bootstrap nodes: for seconds where one is off (dht-rpc).
     const searchFrom = () => {
       node.bootstrapNodes = relays.usable
     }
@@ -224,8 +225,7 @@ export class SwarmNode {
       isBlocked,
       located: () => relays.setCandidates(),
     })
-    const isWanted = node._filterNode
-    node._filterNode = (other) => isWanted(other) && overIpv6.canReach(other.host)
+    allowOnlyHosts(node, (host) => overIpv6.canReach(host))
     const relays: RelayDirectory = new RelayDirectory(overIpv6, log, {
       resolve: (endpoint) => overIpv6.resolve(endpoint),
       hasIpv6: (address) => overIpv6.ipv6Of(address) !== undefined,
@@ -244,7 +244,7 @@ export class SwarmNode {
       seenAt: (address, seen) => announcer.seenAt(address, seen),
       missed: (address) => {
         searchFrom()
-        node.checkHost(address.host)
+        checkHost(node, address.host)
         announcer.lost(address)
       },
       gone: () => {
@@ -299,8 +299,8 @@ export class SwarmNode {
     const { node, plugin, relays, publicAddress, rendezvous } = opened
     const { log, isBrief } = this.#options
     if (isBrief) return
-    const { port } = node.io.serverSocket!.address()
-    const foundHost = await probe(node.io.serverSocket!, plugin, relays.answering)
+    const { port } = serverSocketOf(node).address()
+    const foundHost = await probe(serverSocketOf(node), plugin, relays.answering)
     if (this.#current !== opened || node.destroyed) return
     if (publicAddress === undefined) {
       if (foundHost === undefined || !isGlobal(foundHost)) return

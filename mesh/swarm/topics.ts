@@ -5,6 +5,7 @@ import { Diagnosis } from '../link/dial/diagnosis.ts'
 import { closeQuietly, type Dial, firstToOpen } from '../link/first-to-open.ts'
 import type { DhtNode } from './dht-node.ts'
 import { headStartMs, punchObstacle } from './dial.ts'
+import { allConnectionsOf, dialQueuedPeers } from './internals/hyperswarm.ts'
 import type { NetworkFacts } from './netcheck/facts.ts'
 import type { NetworkWatch } from './netcheck/network-watch.ts'
 import { bothRandom, dhtObstacle, obstacleText } from './netcheck/obstacles.ts'
@@ -75,7 +76,7 @@ async function search(
   const widening = setInterval(() => {
     if (swarm.peers.size === 0) return
     swarm.maxParallel = Math.min(parallelDials.max, 2 * swarm.maxParallel)
-    swarm._attemptClientConnections()
+    dialQueuedPeers(swarm)
   }, parallelDials.doublingMs)
   let isOver = false
   swarm.on('connection', (stream) => {
@@ -88,7 +89,7 @@ async function search(
   // Hyperswarm 4 has no event for a failed connection.
   const failed = ({ code }: NodeJS.ErrnoException) => code !== undefined && progress.codes.add(code)
   swarm.on('update', () => {
-    for (const stream of swarm._allConnections) {
+    for (const stream of allConnectionsOf(swarm)) {
       progress.isFound = true
       stream.off('error', failed).on('error', failed)
     }

@@ -1,8 +1,8 @@
-// hypercore 11.37, hypercore-storage 3.3 and hypercore-crypto ship no types; these are the parts we use.
+// hypercore, hypercore-storage and hypercore-crypto ship no types; these are the parts we use.
 declare module 'hypercore' {
   import type { EventEmitter } from 'node:events'
   import type CoreStorage from 'hypercore-storage'
-  import type { Atom, CorePointer, CoreStorageSession } from 'hypercore-storage'
+  import type { Atom, CorePointer } from 'hypercore-storage'
   import type { Duplex, Readable } from 'streamx'
 
   export interface KeyPair {
@@ -40,17 +40,15 @@ declare module 'hypercore' {
   }
 
   /** What reaches the disk as one. */
-  interface CoreWrite {
+  export interface CoreWrite {
     deleteTreeNode(index: number): void
     /** `end` is excluded. */
     deleteTreeNodeRange(start: number, end: number): void
     flush(): Promise<unknown>
   }
 
-  /** What of hypercore's own state we touch. */
+  /** Hypercore's private state, for `mesh/log/internals/hypercore.ts`. */
   export interface Core {
-    /** Its core's part of the storage. */
-    db: CoreStorageSession
     /** The storage is closed with the core's last session. */
     autoClose: boolean
     close(): Promise<void>
@@ -58,8 +56,6 @@ declare module 'hypercore' {
     flushHints(): Promise<void>
     state: {
       storage: { readonly core: CorePointer; write(): CoreWrite }
-      /** Whoever changes the core has it. */
-      mutex: { lock(): Promise<void>; unlock(): void }
       /** Every change of the core is made by one. */
       createWriteBatch(): CoreWrite
     }
@@ -74,8 +70,6 @@ declare module 'hypercore' {
     replicator: {
       setPushOnly(pushOnly: boolean): void
       eagerUpgrade: boolean
-      /** Whoever takes a block that came with a longer core has it. */
-      _rxLock: { lock(): Promise<void>; unlock(): void }
     }
     /** Checks tree, blocks and bitfield against each other; null when a root of the tree is missing. */
     audit(options?: { dryRun?: boolean }): Promise<AuditReport | null>
@@ -128,6 +122,8 @@ declare module 'hypercore' {
     }
     setUserData(key: string, value: Uint8Array | string): Promise<void>
     getUserData(key: string): Promise<Buffer | null>
+    /** Closes the core and deletes it with its data, in one write. */
+    purge(): Promise<void>
     findingPeers(): () => void
     close(options?: { error?: Error }): Promise<void>
   }
@@ -145,14 +141,9 @@ declare module 'hypercore-storage' {
     dataPointer: number
   }
 
-  export interface CoreStorageSession {
-    createAtom(): Atom
-  }
-
   export interface Database {
     /** Usable once the storage is ready. */
     readonly backend: import('../hypercore-store/backend.ts').Backend
-    compactRange(): Promise<void>
     iterator(range: { gte: Buffer; lt: Buffer; limit?: number }): AsyncIterable<{ key: Buffer; value: Buffer }>
     write(options: { autoDestroy: boolean }): {
       tryDeleteRange(start: Buffer, end: Buffer): void
@@ -176,8 +167,8 @@ declare module 'hypercore-storage' {
     ready(): Promise<void>
     createAtom(): Atom
     hasCore(discoveryKey: Buffer): Promise<boolean>
-    /** Drops a core's name and keys, not its data; no session of it may be open. */
-    deleteCore(core: CorePointer): Promise<void>
+    /** Afterwards, no file contains a value that was deleted before. */
+    compact(): Promise<void>
     createCoreStream(): AsyncIterable<{ discoveryKey: Buffer; core: CorePointer }>
     /** Everything lies in it. */
     readonly db: Database
@@ -187,6 +178,7 @@ declare module 'hypercore-storage' {
 
 declare module 'hypercore-storage/lib/keys.js' {
   /** Keys of the database. */
+  export const store: { core(discoveryKey: Buffer): Buffer }
   export const core: {
     /** Where everything of a data pointer begins. */
     data(dataPointer: number): Buffer

@@ -1,4 +1,4 @@
-// hyperdht 6.34 and blind-relay 1.6 ship no types; these are the parts we use.
+// hyperdht and blind-relay ship no types; these are the parts we use.
 declare module 'hyperdht' {
   import type { EventEmitter } from 'node:events'
   import type NoiseSecretStream from '@hyperswarm/secret-stream'
@@ -144,7 +144,6 @@ declare module 'hyperdht' {
     readonly port: number
     /** The socket that requests are sent from. */
     readonly socket: Socket
-    readonly io: { serverSocket: Socket | null }
     /** Asked in each search, and waited for, as long as few nodes are known. */
     bootstrapNodes: Address[]
     readonly listening: ReadonlySet<Server>
@@ -159,37 +158,6 @@ declare module 'hyperdht' {
     findPeer(key: Buffer, options?: FindPeerOptions): Query<FindPeerReply>
     /** Refreshes the routing table by a search. */
     refresh(): void
-    _requestAnnounce(
-      keyPair: NoiseKeyPair,
-      node: HyperDHT,
-      target: Buffer,
-      token: Buffer,
-      to: Reply['from'],
-      relayAddresses: Address[],
-      sign: unknown,
-      bump: number,
-    ): Promise<Reply>
-    _requestUnannounce(
-      keyPair: NoiseKeyPair,
-      node: HyperDHT,
-      target: Buffer,
-      token: Buffer,
-      to: Reply['from'],
-      sign: unknown,
-    ): Promise<Reply>
-    /** The routing table. */
-    readonly nodes: { toArray(): (Address & { pinged: number })[] }
-    /** Counts periods of 5 s; `pinged` is its value when a node last answered or was checked. */
-    readonly _tick: number
-    /** Pings a node of the table, and removes it unless it answers in a later tick than it last did. */
-    _check(node: Address): void
-    /** False keeps a node out of searches and of the routing table. */
-    _filterNode(node: Address): boolean
-    /** Another node has seen this one at that address. */
-    _natAdd(host: string, port: number): void
-    _removeNode(node: Address): void
-    /** Where a search starts beside the routing table, while that has fewer than 20 nodes. */
-    _resolveBootstrapNodes(): AsyncGenerator<Address>
     addNode(address: Address): void
     connect(publicKey: Buffer, options?: ConnectOptions): NoiseSecretStream
     createServer(options: ServerOptions, onConnection: (stream: NoiseSecretStream) => void): Server

@@ -1,4 +1,4 @@
-// hyperswarm 4.17 ships no types; these are the parts we use.
+// hyperswarm ships no types; these are the parts we use.
 declare module 'hyperswarm' {
   import type { EventEmitter } from 'node:events'
   import type NoiseSecretStream from '@hyperswarm/secret-stream'
@@ -18,11 +18,7 @@ declare module 'hyperswarm' {
     constructor(options: HyperswarmOptions)
     /** Who was found, by key in hex, and may be tried again. */
     readonly peers: ReadonlyMap<string, unknown>
-    /** Includes the connections that are still opening. */
-    readonly _allConnections: Iterable<NoiseSecretStream>
     maxParallel: number
-    /** Begins as many queued connections as `maxParallel` allows. */
-    _attemptClientConnections(): void
     on(event: 'connection', listener: (stream: NoiseSecretStream) => void): this
     on(event: 'update', listener: () => void): this
     join(topic: Buffer, options: { server: boolean; client: boolean }): unknown

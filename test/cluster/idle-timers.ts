@@ -43,7 +43,7 @@ const allowed: Record<string, Record<string, number>> = {
     'mesh/udx/engine-schedule.ts': 30,
     'mesh/log/driver/after-timeout.ts': 20,
     'mesh/swarm/dht/announcer.ts': 8,
-    'mesh/swarm/dht/idle-timers.ts': 20,
+    'mesh/swarm/internals/dht-rpc.ts': 20,
     'mesh/swarm/lan/multicast.ts': 8,
     'api/server/request/deadlines.ts': 12,
     'api/client/work-queue.ts': 12,

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { nativeNode } from '../../mesh/hypercore-store/test/native-peer/native-peer.ts'
 import manifest from '../../package.json'
 import type { Host } from './host.ts'
 import { LineProcess } from './line-process.ts'
@@ -31,7 +32,8 @@ export class StockDht {
     const addresses = numbers.map((number) => `addr replace 51.10.0.${number}/24 dev wan\n`)
     await host.output(['ip', '-batch', '-'], { stdin: addresses.join('') })
     const program = join(import.meta.dir, 'stock-dht-nodes.cjs')
-    return new StockDht(host, new LineProcess(host.command(['node', program, hyperdht])))
+    // The current udx-native and sodium-native crash Node.js 20, which the host may have.
+    return new StockDht(host, new LineProcess(host.command([await nativeNode(), program, hyperdht])))
   }
 
   /** Starts a node, and returns its `HOST:PORT`. By default that is new; pass an earlier one to bring a node back. */

@@ -20,7 +20,6 @@ for (;;) {
     say(`truncate ${length}`)
     await core.truncate(length)
   } else if (core.length > 40 && random.chance(1 / 40)) {
-    // From 0: clear of hypercore 11.37.1 from elsewhere may drop the tree node of the block before, which an audit finds.
     await core.clear(0, core.length - 20 - random.below(20))
   } else {
     const blocks = Array.from({ length: random.chance(1 / 4) ? 1 + random.below(30) : 1 }, (_, offset) =>

@@ -1,6 +1,7 @@
 import type Hypercore from 'hypercore'
 import type { Duplex } from 'streamx'
 import type { Logger } from '../../logger/logger.ts'
+import { beginDownload, closeCore } from '../internals/hypercore.ts'
 import { openStorage } from '../storage.ts'
 import { firstMissing, floorOf, openOperationsCoreIn, raiseFloor } from './operations-core.ts'
 import type { DamagedOperations } from './stored-damage.ts'
@@ -37,10 +38,10 @@ export async function fetchOperations(options: FetchOptions): Promise<number> {
     if (firstMissing(core, await floorOf(core)) < core.length)
       throw new Error('some operations are still missing: fetch again')
     // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
-    if (damaged.length > 0) await storage.db.compactRange()
+    if (damaged.length > 0) await storage.compact()
     return core.length
   } finally {
-    await core.close()
+    await closeCore(core)
     await storage.close()
   }
 }
@@ -59,9 +60,7 @@ const idleMs = 60_000
 export async function fetchBlocks(core: Hypercore, stream: Duplex, wanted: readonly number[] = []): Promise<void> {
   const floor = await floorOf(core)
   if (core.length > 0 && core.length <= floor) await beginAnew(core)
-  // Else the length grows with the peer's while the blocks are on their way, and the last ones are missing at the end.
-  core.core.replicator.eagerUpgrade = false
-  const resumeHints = withoutHints(core)
+  const endDownload = beginDownload(core)
   const replication = core.replicate(false)
   const closed = new Promise<never>((_, reject) => {
     replication.once('close', () => reject(new Error('the peer disconnected or stalled while operations were fetched')))
@@ -93,7 +92,7 @@ export async function fetchBlocks(core: Hypercore, stream: Duplex, wanted: reado
     clearTimeout(timer)
     core.off('download', progressed)
     core.off('append', progressed)
-    resumeHints()
+    endDownload()
     stream.destroy()
     replication.destroy()
   }
@@ -105,18 +104,6 @@ export async function fetchBlocks(core: Hypercore, stream: Duplex, wanted: reado
  */
 async function beginAnew(core: Hypercore): Promise<void> {
   await core.truncate(0, { fork: core.fork })
-}
-
-/**
- * Hypercore 11.37 writes its hints at every message of a peer whose core grows, and blocks wait behind them: on a slow disk for most of
- * the time. Until the returned function is called they are not; the next append writes them.
- */
-export function withoutHints(core: Hypercore): () => void {
-  const { flushHints } = core.core
-  core.core.flushHints = async () => {}
-  return () => {
-    core.core.flushHints = flushHints
-  }
 }
 
 async function fetchWanted(core: Hypercore, wanted: readonly number[], closed: Promise<never>): Promise<void> {

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import Hypercore from 'hypercore'
+import type Hypercore from 'hypercore'
 import { keyPair as keyPairOf } from 'hypercore-crypto'
 import type CoreStorage from 'hypercore-storage'
+import { bitfieldOf, keepTreeOnClear, openCore } from '../internals/hypercore.ts'
 
 /**
  * Opens the cluster's operations core. Its key pair follows from the keyring's seed and a generation number alone, so
@@ -13,22 +14,10 @@ export async function openOperationsCoreIn(
   generation: number,
 ): Promise<Hypercore> {
   const derived = createHash('sha256').update('skein operations').update(seed).update(`${generation}`).digest()
-  const keyPair = keyPairOf(derived)
-  const manifest = { version: 1, signers: [{ publicKey: keyPair.publicKey }] }
-  // hypercore 11.37 opens the directory's default core when no key is given with a key pair.
-  const core = new Hypercore(storage, { key: Hypercore.key(manifest), keyPair, manifest })
-  await core.ready()
-  keepTree(core)
+  const core = await openCore(storage, keyPairOf(derived))
+  // `TreePruning` decides which nodes of the tree can go.
+  keepTreeOnClear(core)
   return core
-}
-
-/**
- * Hypercore 11.37's `clear` drops nodes of the tree beside the cleared blocks, by which others are proven, and on which a peer's shorter
- * core stands: that peer could not go on. What may go of the tree is up to `TreePruning`.
- */
-function keepTree({ core: { state } }: Hypercore): void {
-  const createWriteBatch = state.createWriteBatch.bind(state)
-  state.createWriteBatch = () => Object.assign(createWriteBatch(), { deleteTreeNode: () => {} })
 }
 
 const floorKey = 'floor'
@@ -46,6 +35,6 @@ export async function raiseFloor(core: Hypercore, floor: number): Promise<void> 
 
 /** The first block from the floor on that is not here; the core's length or more when all are. */
 export function firstMissing(core: Hypercore, floor: number): number {
-  const missing = core.core.bitfield.firstUnset(floor)
+  const missing = bitfieldOf(core).firstUnset(floor)
   return missing < 0 ? core.length : missing
 }

@@ -16,7 +16,6 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 async function open(directory: string) {
   const storage = openStorage(directory, silentLogger)
   const core = await openOperationsCoreIn(storage, new Uint8Array(32).fill(7), 1)
-  core.core.autoClose = false
   const operations = await Operations.open(core)
   return {
     operations,

@@ -6,6 +6,7 @@ import { memoryBudget } from '../../thread/memory-budget.ts'
 import { copyOf } from '../codec/copy-of.ts'
 import { knownFeatureLevel } from '../codec/feature-level.ts'
 import type { CommittedBlock } from '../committed-log.ts'
+import { bitfieldOf, setPushOnly } from '../internals/hypercore.ts'
 import { type Command, decodeCommand, timeAfter } from './command-codec.ts'
 import { fetchBlocks } from './fetch-operations.ts'
 import { decodeOperation, encodeOperation } from './operation-block.ts'
@@ -63,7 +64,7 @@ export class Operations {
   static async open(core: Hypercore, knownLevel = knownFeatureLevel): Promise<Operations> {
     const floor = await floorOf(core)
     // Else a remote head overtakes our own append and blocks appear twice.
-    core.core.replicator.setPushOnly(true)
+    setPushOnly(core, true)
     const operations = new Operations(core, floor, knownLevel)
     await operations.#readLast()
     return operations
@@ -152,7 +153,7 @@ export class Operations {
   /** See `ErasableLog`. */
   async find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {
     await this.flush()
-    const { bitfield } = this.#core.core
+    const bitfield = bitfieldOf(this.#core)
     const end = this.#durableLength
     const found: number[] = []
     for (let index = bitfield.firstSet(0), count = 1; index >= 0 && index < end; index = bitfield.firstSet(index + 1)) {
@@ -182,11 +183,11 @@ export class Operations {
   async fetch(stream: Duplex, wanted: readonly number[] = []): Promise<void> {
     await this.flush()
     const core = this.#core
-    core.core.replicator.setPushOnly(false)
+    setPushOnly(core, false)
     try {
       await fetchBlocks(core, stream, wanted)
     } finally {
-      core.core.replicator.setPushOnly(true)
+      setPushOnly(core, true)
     }
     this.#durableLength = Math.min(firstMissing(core, this.#floor), core.length)
     this.#hasTail = !this.isWhole

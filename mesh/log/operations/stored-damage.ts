@@ -1,9 +1,10 @@
 import type Hypercore from 'hypercore'
-import { core as keys } from 'hypercore-storage/lib/keys.js'
 import type { Clock } from '../../clock/clock.ts'
-import { blockIndexOf, blockPrefixOf } from '../../hypercore-store/core-keys.ts'
+import { blockIndexOf } from '../../hypercore-store/core-keys.ts'
 import { type Damage, isDamagedFile } from '../../hypercore-store/damage.ts'
 import type { Logger } from '../../logger/logger.ts'
+import { dataPointerOf } from '../internals/hypercore.ts'
+import { blockPrefixAt } from '../internals/hypercore-storage.ts'
 
 /** Consecutive operations that were stored in one damaged part of a file. `end` is excluded. */
 export interface DamagedOperations {
@@ -57,7 +58,7 @@ export class StoredDamage {
 
   /** Names the operations core, so that its blocks can be told from other data. */
   attach(core: Hypercore): void {
-    this.#prefix = prefixOf(core)
+    this.#prefix = blockPrefixAt(dataPointerOf(core))
   }
 
   report(damage: Damage): void {
@@ -100,11 +101,7 @@ export async function findDamage(core: Hypercore, indexes: readonly number[]): P
 
 /** Undefined unless the error is about damage that affects nothing but operations. */
 export function damagedOperationsOf(core: Hypercore, error: unknown): DamagedOperations | undefined {
-  return isDamagedFile(error) ? operationsIn(prefixOf(core), error) : undefined
-}
-
-function prefixOf({ core }: Hypercore): string {
-  return blockPrefixOf(keys.block(core.state.storage.core.dataPointer, 0).toString('latin1'))
+  return isDamagedFile(error) ? operationsIn(blockPrefixAt(dataPointerOf(core)), error) : undefined
 }
 
 function operationsIn(prefix: string, { file, keys: range }: Damage): DamagedOperations | undefined {

@@ -21,7 +21,6 @@ const textsOf = (count: number) => Array.from({ length: count }, (_, index) => t
 async function withCore(act: (core: Hypercore, storage: CoreStorage) => Promise<void>): Promise<void> {
   const storage = openStorage(mkdtempSync(join(root, 'core-')), silentLogger)
   const core = await openOperationsCoreIn(storage, new Uint8Array(32).fill(7), 1)
-  core.core.autoClose = false
   await act(core, storage)
   await core.close()
   await storage.close()

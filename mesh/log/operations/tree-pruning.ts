@@ -1,4 +1,5 @@
 import type Hypercore from 'hypercore'
+import { bitfieldOf, treeWriteOf } from '../internals/hypercore.ts'
 
 /** Done as one; a cluster at rest has as many operations in a week. */
 const stretchBlocks = 65_536
@@ -14,7 +15,7 @@ const prunedKey = 'pruned'
 
 /**
  * Frees what nobody asks for of the tree of a core whose blocks are cleared. Of a subtree without a block its root is enough to prove
- * the blocks around it. Hypercore 11.37 keeps the rest for ever: 94 bytes a block.
+ * the blocks around it. The rest takes 94 bytes for each block.
  */
 export class TreePruning {
   readonly #core: Hypercore
@@ -49,8 +50,8 @@ export class TreePruning {
   }
 
   async #pruneWithin(first: number, end: number): Promise<void> {
-    const { state, bitfield } = this.#core.core
-    let write = state.storage.write()
+    const bitfield = bitfieldOf(this.#core)
+    let write = treeWriteOf(this.#core)
     let removals = 0
     for (let block = first; block < end; ) {
       if (bitfield.get(block)) {
@@ -66,7 +67,7 @@ export class TreePruning {
       }
       if (removals >= removalsAtOnce) {
         await write.flush()
-        write = state.storage.write()
+        write = treeWriteOf(this.#core)
         removals = 0
       }
       block = start + blocks
@@ -76,7 +77,7 @@ export class TreePruning {
 
   /** The largest around this block that has none, within a stretch. */
   #emptySubtree(block: number): { start: number; blocks: number } {
-    const { bitfield } = this.#core.core
+    const bitfield = bitfieldOf(this.#core)
     let found = { start: block, blocks: 1 }
     for (let blocks = 2; blocks <= this.#stretchBlocks; blocks *= 2) {
       const start = block - (block % blocks)

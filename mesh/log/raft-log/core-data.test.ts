@@ -2,9 +2,11 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import Hypercore from 'hypercore'
+import type Hypercore from 'hypercore'
 import { keyPair as keyPairOf } from 'hypercore-crypto'
 import CoreStorage from 'hypercore-storage'
+import { store } from 'hypercore-storage/lib/keys.js'
+import { closeCore, openCore } from '../internals/hypercore.ts'
 import { RaftLog } from './raft-log.ts'
 import { baseAt, entriesOf, entryOf } from './test/raft-log-model.ts'
 
@@ -15,24 +17,17 @@ const secret = new Uint8Array(32).fill(3)
 const openLog = (storage: CoreStorage) =>
   RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0), entriesPerCore: 10 })
 
-async function openCore(storage: CoreStorage, name: string): Promise<Hypercore> {
-  const keyPair = keyPairOf(Buffer.alloc(32, name))
-  const manifest = { version: 1, signers: [{ publicKey: keyPair.publicKey }] }
-  const core = new Hypercore(storage, { key: Hypercore.key(manifest), keyPair, manifest })
-  await core.ready()
-  core.core.autoClose = false
-  return core
-}
+const openNamed = (storage: CoreStorage, name: string) => openCore(storage, keyPairOf(Buffer.alloc(32, name)))
 
 async function keysIn({ db }: CoreStorage): Promise<number> {
-  let keys = 0
-  for await (const _ of db.iterator({ gte: Buffer.alloc(0), lt: Buffer.from([255]) })) keys++
-  return keys
+  let count = 0
+  for await (const _ of db.iterator({ gte: Buffer.alloc(0), lt: Buffer.from([255]) })) count++
+  return count
 }
 
 test('of cores that the log has left nothing stays, however many there were', async () => {
   const storage = new CoreStorage(mkdtempSync(join(root, 'many-')))
-  const operations = await openCore(storage, 'operations')
+  const operations = await openNamed(storage, 'operations')
   await operations.append([Buffer.from('first'), Buffer.from('second')])
   const log = await openLog(storage)
   const keysAfter: number[] = []
@@ -49,20 +44,22 @@ test('of cores that the log has left nothing stays, however many there were', as
 
 test('what an earlier release or a crash left of them goes when the log is opened', async () => {
   const storage = new CoreStorage(mkdtempSync(join(root, 'left-')))
-  const operations = await openCore(storage, 'operations')
+  const operations = await openNamed(storage, 'operations')
   await operations.append(Buffer.from('kept'))
   const left: Hypercore[] = []
-  for (let at = 0; at < 3; at++) left.push(await openCore(storage, `left ${at}`))
+  for (let at = 0; at < 3; at++) left.push(await openNamed(storage, `left ${at}`))
   const log = await openLog(storage)
   await log.write({ entries: [entryOf(1, 1), entryOf(2, 1)] })
   await log.close()
   const keysBefore = await keysIn(storage)
   for (const core of left) {
     await core.append(Array.from({ length: 100 }, () => Buffer.alloc(500)))
-    const pointer = core.core.state.storage.core
-    await core.close()
-    await core.core.close()
-    await storage.deleteCore(pointer)
+    await closeCore(core)
+    // Up to 0.5.0, deleting a core removed only its name.
+    const write = storage.db.write({ autoDestroy: true })
+    const name = store.core(core.discoveryKey)
+    write.tryDeleteRange(name, Buffer.concat([name, Buffer.of(0)]))
+    await write.flush()
   }
   expect(await keysIn(storage)).toBeGreaterThan(keysBefore + 300)
   const again = await openLog(storage)

@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto'
-import Hypercore, { type KeyPair, type Manifest } from 'hypercore'
+import type Hypercore from 'hypercore'
+import type { KeyPair } from 'hypercore'
 import { discoveryKey, keyPair as keyPairOf } from 'hypercore-crypto'
 import type CoreStorage from 'hypercore-storage'
 import type { Entry, HardState, Index } from '../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../raft/message.ts'
 import { Damaged } from '../codec/damaged.ts'
 import { getFloat64, putFloat64 } from '../codec/float64.ts'
-import { removeOrphans } from './core-data.ts'
+import { closeCore, identityOf, openCore } from '../internals/hypercore.ts'
+import { removeOrphans } from '../internals/hypercore-storage.ts'
 import { encodeEntry } from './entry-codec.ts'
 import { decodeLogHeader, encodeLogHeader } from './header-block.ts'
 import { assertSameCluster, type LogFormat, type LogWrite, type RaftLogOptions, readEntries } from './log-format.ts'
@@ -51,10 +53,10 @@ export class CoreLog implements LogFormat {
 
   /** Opens the log of this directory, or begins one. Throws when it belongs to another cluster, is newer or damaged. */
   static async open(options: RaftLogOptions): Promise<CoreLog> {
-    const root = await openCore(options, 'root')
+    const root = await openNamed(options, 'root')
     const stored = await root.getUserData(stateKey)
     const state = stored === null ? newState(options) : decodeLogState(stored)
-    const core = await openCore(options, `${state.core}`)
+    const core = await openNamed(options, `${state.core}`)
     if (stored === null) {
       const log = new CoreLog(options, root, core, state, state.base.index, state.base.index)
       await log.#atomically(core, (into) => log.#begin(into, state, []))
@@ -73,13 +75,13 @@ export class CoreLog implements LogFormat {
 
   /** Whether this directory has a log of this node, of whichever cluster. */
   static exists(storage: CoreStorage, secret: Uint8Array): Promise<boolean> {
-    return storage.hasCore(discoveryKey(identityOf(secret, 'root').key))
+    return hasNamed(storage, secret, 'root')
   }
 
   /** Deletes whatever is left of a closed log. The root goes last, because it says which other cores there may be. */
   static async remove(options: RaftLogOptions): Promise<void> {
     if (!(await CoreLog.exists(options.storage, options.secret))) return removeOrphans(options.storage)
-    const root = await openCore(options, 'root')
+    const root = await openNamed(options, 'root')
     const { core } = decodeLogState((await root.getUserData(stateKey))!)
     await closeCore(root)
     await deleteCores(options, [`${core}`, `${core + 1}`, 'root'])
@@ -144,8 +146,6 @@ export class CoreLog implements LogFormat {
     await this.#root.setUserData(stateKey, encodeLogState(state))
     this.#state = state
     // Not in the atom: blocks before the base are never read again, whether they are gone or not.
-    // Hypercore 11.37.1: this may drop the tree node of the block before the cleared range too. That is the header or a block
-    // cleared before: its node would be asked for only by a peer, or by a truncation below the base, and there is neither.
     await this.#log.clear(this.#clearedTo + 1, this.#blockOf(base.index) + 1)
     this.#clearedTo = this.#blockOf(base.index)
   }
@@ -153,15 +153,14 @@ export class CoreLog implements LogFormat {
   /** Goes over to a new core in one atom, then drops the old one. */
   async #beginAnew(state: LogState, blocks: Uint8Array[]): Promise<void> {
     const next = { ...state, core: state.core + 1 }
-    const core = await openCore(this.#options, `${next.core}`)
+    const core = await openNamed(this.#options, `${next.core}`)
     await this.#atomically(core, (into) => this.#begin(into, next, blocks))
     const old = this.#log
     this.#log = core
     this.#state = next
     this.#start = next.base.index
     this.#clearedTo = 0
-    await deleteCore(this.#options.storage, old)
-    await removeOrphans(this.#options.storage)
+    await old.purge()
   }
 
   async #begin({ log, root }: Sessions, state: LogState, blocks: Uint8Array[]): Promise<void> {
@@ -210,39 +209,23 @@ function newState({ base, hardState = { term: 0, votedFor: null } }: RaftLogOpti
   return { core: 1, ...hardState, base }
 }
 
-function identityOf(secret: Uint8Array, name: string): { key: Buffer; keyPair: KeyPair; manifest: Manifest } {
-  const keyPair = keyPairOf(createHash('sha256').update('skein raft log').update(secret).update(name).digest())
-  const manifest = { version: 1, signers: [{ publicKey: keyPair.publicKey }] }
-  return { key: Hypercore.key(manifest), keyPair, manifest }
+function keyPairFor(secret: Uint8Array, name: string): KeyPair {
+  return keyPairOf(createHash('sha256').update('skein raft log').update(secret).update(name).digest())
 }
 
-async function openCore(options: RaftLogOptions, name: string): Promise<Hypercore> {
-  // hypercore 11.37 opens the directory's default core when no key is given with a key pair.
-  const core = new Hypercore(options.storage, identityOf(options.secret, name))
-  await core.ready()
-  // Else hypercore 11.37 closes the whole storage with any core's last session.
-  core.core.autoClose = false
-  return core
+function hasNamed(storage: CoreStorage, secret: Uint8Array, name: string): Promise<boolean> {
+  return storage.hasCore(discoveryKey(identityOf(keyPairFor(secret, name)).key))
 }
 
-async function closeCore(core: Hypercore): Promise<void> {
-  await core.close()
-  await core.core.close()
-}
-
-/** hypercore 11.37's own `purge` calls a function that is not there. */
-async function deleteCore(storage: CoreStorage, core: Hypercore): Promise<void> {
-  const pointer = core.core.state.storage.core
-  await closeCore(core)
-  await storage.deleteCore(pointer)
+function openNamed({ storage, secret }: RaftLogOptions, name: string): Promise<Hypercore> {
+  return openCore(storage, keyPairFor(secret, name))
 }
 
 /** Deletes those of the named cores that exist, in order, and the data of all deleted cores. */
 async function deleteCores(options: RaftLogOptions, names: string[]): Promise<void> {
   const { storage, secret } = options
   for (const name of names) {
-    if (await storage.hasCore(discoveryKey(identityOf(secret, name).key)))
-      await deleteCore(storage, await openCore(options, name))
+    if (await hasNamed(storage, secret, name)) await (await openNamed(options, name)).purge()
   }
   await removeOrphans(storage)
 }

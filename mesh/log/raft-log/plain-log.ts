@@ -5,6 +5,7 @@ import type { Entry, HardState, Index } from '../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../raft/message.ts'
 import { Damaged } from '../codec/damaged.ts'
 import { getFloat64, putFloat64 } from '../codec/float64.ts'
+import { backendOf } from '../internals/hypercore-storage.ts'
 import { commandHeaderBytes } from '../operations/command-codec.ts'
 import { encodeEntry } from './entry-codec.ts'
 import { assertSameCluster, type LogFormat, type LogWrite, type RaftLogOptions, readEntries } from './log-format.ts'
@@ -29,7 +30,7 @@ export class PlainLog implements LogFormat {
   #bytesSinceDeletion = 0
 
   private constructor({ storage, secret }: RaftLogOptions, { hardState, base, committed, lastIndex }: Position) {
-    this.#backend = storage.db.backend
+    this.#backend = backendOf(storage)
     this.#prefix = prefixOf(secret)
     this.hardState = hardState
     this.base = base
@@ -39,12 +40,12 @@ export class PlainLog implements LogFormat {
 
   static async exists(storage: CoreStorage, secret: Uint8Array): Promise<boolean> {
     await storage.ready()
-    return (await storage.db.backend.get(prefixOf(secret) + keys.cluster)) !== null
+    return (await backendOf(storage).get(prefixOf(secret) + keys.cluster)) !== null
   }
 
   static async open(options: RaftLogOptions): Promise<PlainLog> {
     const read = async (name: keyof typeof keys): Promise<Buffer> => {
-      const value = await options.storage.db.backend.get(prefixOf(options.secret) + keys[name])
+      const value = await backendOf(options.storage).get(prefixOf(options.secret) + keys[name])
       if (value === null) throw new Damaged(`the Raft log has no ${name} record`)
       return value
     }

@@ -178,7 +178,6 @@ export function streamPair(): [Duplex, Duplex] {
 export async function leaveHalfFed(directory: string, source: Duplex): Promise<void> {
   const storage = openStorage(directory, silentLogger)
   const core = await openOperationsCoreIn(storage, seed, shared.generation)
-  core.core.autoClose = false
   const replication = core.replicate(false)
   for (const stream of [source, replication]) stream.on('error', () => {})
   source.pipe(replication).pipe(source)
@@ -196,7 +195,6 @@ export function storedIn(directory: string): Promise<{ length: number; isWhole: 
 async function withOperations<T>(directory: string, act: (operations: Operations) => Promise<T>): Promise<T> {
   const storage = openStorage(directory, silentLogger)
   const core = await openOperationsCoreIn(storage, seed, shared.generation)
-  core.core.autoClose = false
   const operations = await Operations.open(core)
   const result = await act(operations)
   await operations.close()

@@ -63,7 +63,6 @@ test('operations whose tree is pruned are whole after a power cut, and a newcome
 async function withCore(directory: string, act: (core: Hypercore) => Promise<void>): Promise<void> {
   const storage = new CoreStorage(directory, { sizes: smallSizes })
   const core = await openOperationsCoreIn(storage, new Uint8Array(32).fill(7), 1)
-  core.core.autoClose = false
   await act(core)
   await core.close()
   await storage.close()

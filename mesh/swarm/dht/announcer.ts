@@ -2,6 +2,7 @@ import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
 import HyperDHT, { type Address, type Server } from 'hyperdht'
 import type { DhtNode } from '../dht-node.ts'
 import { formatEndpoint } from '../endpoint.ts'
+import { replaceAnnouncer } from '../internals/hyperdht.ts'
 import { ClosestNodes } from './closest-nodes.ts'
 import { type Placement, place } from './placement.ts'
 import { Records } from './records.ts'
@@ -63,14 +64,9 @@ export class Announcer {
     node.once('close', () => this.stop())
   }
 
-  /** Makes the server listen with this announcer. HyperDHT 6.34 has no option for that; it never starts its own one. */
+  /** Makes the server listen with this announcer. */
   async listen(server: Server): Promise<void> {
-    Object.defineProperty(server, '_announcer', {
-      get: () => this,
-      set: (own: { record: Buffer } | null) => {
-        this.record ??= own?.record
-      },
-    })
+    replaceAnnouncer(server, this)
     await server.listen(this.#options.keyPair)
   }
 
@@ -98,7 +94,7 @@ export class Announcer {
   }
 
   /** The records expire by themselves. */
-  stop(): void {
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
     this.#timer = undefined
   }

@@ -1,6 +1,7 @@
 import type { Address } from 'hyperdht'
 import { Backoff } from '../../clock/backoff.ts'
 import type { DhtNode } from '../dht-node.ts'
+import { clearRoutingTable } from '../internals/dht-rpc.ts'
 
 /** Kademlia's k: a search ends at the 20 nodes closest to its target. In a smaller DHT it visits every node. */
 const searchWidth = 20
@@ -88,7 +89,8 @@ export class ClosestNodes {
   async #searchOnce(): Promise<void> {
     let found = await this.#find(this.#target)
     if (found.length === 0 && !this.#node.destroyed) {
-      this.#node.clearTable()
+      // Otherwise each later search would wait for 20 more entries of the table.
+      clearRoutingTable(this.#node)
       if (await this.#node.bootstrapping?.first()) found = await this.#find(this.#target)
     }
     // `setTopics` may replace the map meanwhile.

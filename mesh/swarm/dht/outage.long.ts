@@ -65,7 +65,7 @@ test('a node recovers from a start without the DHT, from a lost home, and from t
   expect(bytes() - before).toBeLessThan(3000)
 
   await stopDht()
-  await until('the table is empty', () => homes().length + node.nodes.toArray().length === 0, 120_000)
+  await until('the table is empty', () => homes().length + node.toArray({ limit: 1 }).length === 0, 120_000)
   await Bun.sleep(25_000)
   before = bytes()
   await Bun.sleep(90_000)

@@ -1,14 +1,12 @@
 import { isIP } from 'node:net'
 import type { NoiseKeyPair } from '@hyperswarm/secret-stream'
-import NoiseWrap, { type NoisePayload } from 'hyperdht/lib/noise-wrap.js'
 import type { Endpoint } from '../endpoint.ts'
+import { firewall, type NoisePayload, NoiseWrap } from '../internals/hyperdht.ts'
 
 /** The most candidates in one handshake. Further ones are left out. */
 const maxCandidates = 4
 /** HyperDHT's codec writes all eight groups of an address. */
 const mappedPrefix = '0:0:0:0:0:ffff:'
-/** HyperDHT's values. */
-const firewall = { unknown: 0, open: 1 }
 
 /** The endpoints of a node's direct sockets, which the DHT cannot represent: IPv6 addresses and a mapped port. */
 export interface CandidateExchange {
@@ -27,7 +25,7 @@ export interface HomeExchange {
 }
 
 /**
- * HyperDHT's handshake with candidates in the field `addresses6`, which HyperDHT 6.34 encrypts and carries but never
+ * HyperDHT's handshake with candidates in the field `addresses6`, which HyperDHT encrypts and carries but never
  * uses. Stock nodes forward it unchanged, and earlier releases ignore it. IPv4 candidates are IPv4-mapped addresses.
  */
 export class CandidateHandshake extends NoiseWrap {

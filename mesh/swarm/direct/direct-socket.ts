@@ -1,5 +1,4 @@
 import NoiseSecretStream, { type NoiseKeyPair } from '@hyperswarm/secret-stream'
-import NoiseWrap from 'hyperdht/lib/noise-wrap.js'
 import type { PeerKey } from '../../link/links.ts'
 import type { IsOverlayAddress } from '../../link/underlay-addresses.ts'
 import type { UDXSocket } from '../../udx/socket.ts'
@@ -7,6 +6,7 @@ import type { UDXStream } from '../../udx/stream.ts'
 import { UDX } from '../../udx/udx.ts'
 import { type Endpoint, formatEndpoint } from '../endpoint.ts'
 import { HandshakeLimiter } from '../handshake-limiter.ts'
+import { NoiseWrap } from '../internals/hyperdht.ts'
 import {
   decodeHandshakeDatagram,
   decodeStreamId,

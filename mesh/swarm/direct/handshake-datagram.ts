@@ -1,4 +1,4 @@
-import type NoiseWrap from 'hyperdht/lib/noise-wrap.js'
+import type { NoiseWrap } from '../internals/hyperdht.ts'
 
 /** First bytes of a handshake's datagrams: no packet of UDX begins so. */
 const magic = Buffer.from('S6\u0001', 'latin1')

@@ -2,6 +2,7 @@ import type HyperDHT from 'hyperdht'
 import type { Reply } from 'hyperdht'
 import { stableAddresses } from '../../udx/host-interfaces.ts'
 import { isGlobal } from '../endpoint.ts'
+import { onResponse, onTimeout } from '../internals/dht-rpc.ts'
 import { type DhtObservations, natOf, type Sighting, withSighting } from './facts.ts'
 
 /** A node behind NAT gets a response to a keepalive every 25 s. The rest is for retries at other DHT nodes. */
@@ -9,12 +10,6 @@ const silenceMs = 35_000
 /** The first response may take this long on a slow line. */
 const firstResponseMs = 10_000
 const maxSilentHosts = 32
-
-/** The private parts of dht-rpc 6.27. `isExternal` is true on any socket but the node's main one. */
-interface Io {
-  onresponse(response: Reply, isExternal: boolean): void
-  ontimeout(request: { to: Reply['from'] }): void
-}
 
 /** Learns from the requests that a DHT node sends anyway whether the DHT responds, and which NAT is in between. */
 export class DhtObserver {
@@ -29,23 +24,19 @@ export class DhtObserver {
   /** @param observed called after each response and each timeout */
   constructor(node: HyperDHT, observed: () => void = () => {}) {
     this.node = node
-    const io = node.io as unknown as Io
-    const { onresponse, ontimeout } = io
     // Members on the same network respond to pings too, but they have no id.
     const counts = ({ id, host }: Reply['from']) =>
       (Boolean(id) || isGlobal(host)) && host !== node.remoteAddress()?.host
-    io.onresponse = (response, isExternal) => {
-      onresponse(response, isExternal)
+    onResponse(node, (response, isExternal) => {
       if (!counts(response.from)) return
       this.#responded(response, isExternal)
       observed()
-    }
-    io.ontimeout = (request) => {
-      ontimeout(request)
-      if (!counts(request.to)) return
-      if (this.#silentHosts.size < maxSilentHosts) this.#silentHosts.add(request.to.host)
+    })
+    onTimeout(node, (to) => {
+      if (!counts(to)) return
+      if (this.#silentHosts.size < maxSilentHosts) this.#silentHosts.add(to.host)
       observed()
-    }
+    })
   }
 
   get hasResponded(): boolean {

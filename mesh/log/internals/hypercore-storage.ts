@@ -1,10 +1,22 @@
+// Every use of hypercore-storage's private members. `mesh/hypercore-store/core-keys.ts` also knows the layout of its keys.
 import type CoreStorage from 'hypercore-storage'
 import { core as keys } from 'hypercore-storage/lib/keys.js'
+import type { Backend } from '../../hypercore-store/backend.ts'
+import { blockPrefixOf } from '../../hypercore-store/core-keys.ts'
+
+/** Our storage engine below the cores. It is usable once the storage is ready. */
+export function backendOf(storage: CoreStorage): Backend {
+  return storage.db.backend
+}
+
+/** The prefix of the keys of a core's blocks. */
+export function blockPrefixAt(dataPointer: number): string {
+  return blockPrefixOf(keys.block(dataPointer, 0).toString('latin1'))
+}
 
 /**
- * Removes what lies on the disk of cores that are gone. hypercore-storage 3.3's `deleteCore` drops a core's name and the data of its
- * named sessions, not its own data: a crash before this, or a release that did not do it, leaves blocks and tree for ever. No core
- * may be made meanwhile, and none has named sessions.
+ * Removes the data of deleted cores, which releases up to 0.5.0 could leave behind. No core may be created meanwhile,
+ * and no core may have named sessions.
  */
 export async function removeOrphans(storage: CoreStorage): Promise<void> {
   const used: number[] = []
