@@ -19,6 +19,7 @@ const tests = (folder: string, names: string): string[] => sources(folder, names
 
 const fencing = 'agent/feature/sites/fencing'
 const volumes = 'agent/feature/data/volumes'
+const slowOfFencing = tests('agent/feature/sites', 'fencing/start autonomy/test/chain/chain')
 const slowOfVolumes = tests(volumes, 'control/failover test/simulator/simulator')
 const slowOfSiteLog = tests('mesh/site-log', 'vote-controller site-log test/simulation')
 const slowOfRbac = tests('api', 'auth/reviews admission/permissions/rbac-escalation server/permissions')
@@ -27,15 +28,14 @@ const slowOfAdmin = tests('agent/framework', 'admin-api/permissions')
 export const areas: Record<string, Group[]> = {
   fencing: [
     {
-      files: [
-        ...sources(`${fencing}/protocol`, 'confirmation fencer lease records'),
-        'agent/control/object/fencing.ts',
-      ],
-      tests: tests(`${fencing}/protocol`, 'records confirmation'),
-      slowTests: tests('agent/feature/sites', 'fencing/start autonomy/test/chain/chain'),
+      files: sources(`${fencing}/protocol`, 'arp confirmation fencer grants lease mode records'),
+      tests: tests(`${fencing}/protocol`, 'mode fencer records confirmation'),
+      slowTests: slowOfFencing,
     },
+    { files: ['agent/control/object/fencing.ts'], tests: tests(fencing, 'protocol/records'), slowTests: slowOfFencing },
     { files: sources(fencing, 'cleanup gate guarded-pods own-server'), slowTests: tests(fencing, 'start') },
-    { files: sources(fencing, 'guard/guard guard/tick'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },
+    { files: sources(fencing, 'guard/tick'), tests: tests(fencing, 'guard/loop') },
+    { files: sources(fencing, 'guard/guard'), tests: tests(fencing, 'guard/loop'), ownTestNeedsRoot: true },
   ],
   pairs: [
     { files: sources('mesh/pair', 'arbiter fork pair-voters'), tests: tests('mesh/pair', 'pair-voters') },

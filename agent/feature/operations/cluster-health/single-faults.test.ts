@@ -58,7 +58,7 @@ const recorded = (one: Observation) => new IncidentRecorder().changes(groupIncid
 
 const db = { kind: 'StatefulSet', namespace: 'shop', name: 'db' }
 const fenced = podsFenced(['shop/db-0'], true)
-const noGuard = (node: string) => guardUnreachable([node], 1, true)
+const noGuard = (node: string) => guardUnreachable([node], 1, 'grants')
 const primaryDead = volumePrimaryDead('shop/db', 'a2', true, 'due')
 const yielded = serverYielded('a2', 'EIO')
 const dead: Reports = { o1: [nodeSilent('a2'), primaryDead], a1: [siteLogNoQuorum('a'), fenced] }

@@ -62,3 +62,14 @@ test.each([
   await forgetRemovedServers(log, main, () => fate === 'is a member')
   expect(calls.join(' ')).toBe(expected)
 })
+
+test.each([
+  [['a', 'a'], 1],
+  [['a', 'b'], 0],
+])('a banned file server whose volumes have the primaries %j is unbanned %d times', async (volumes, count) => {
+  const [banned, unban] = [[{ ...pod, uid: 'a'.repeat(32), volumes }], mock()]
+  const get = (_: object, __: string, primary: string) => ({ object: { status: { primary } } })
+  const main = { view: () => ({ get }), refresh: mock() }
+  await reviewBans({ name: 'a', banned, unban }, { localPods: () => banned } as never, main as never)
+  expect(unban).toHaveBeenCalledTimes(count)
+})

@@ -18,6 +18,7 @@ test.each<[Facts, boolean, string]>([
   const gate = new FencingGate(mock(), () => facts)
   expect(gate.hold({}, isRunning)?.message ?? 'starts').toContain(text)
   expect(gate.onHold).toHaveBeenCalledTimes(text === 'starts' ? 0 : 1)
+  expect(gate.isHolding).toBe(text !== 'starts')
 })
 
 test('held pods are woken once when the verdict on any of them changes', () => {

@@ -3,7 +3,7 @@ import { bindingLabels } from '../../../../api/object/site.ts'
 import { volumeDriver } from '../../../../api/object/volume-kind.ts'
 import { localPathProvisioner, provisionedByAnnotation } from '../../../control/object/volume-match.ts'
 import { servedVolumeAnnotation } from '../../../worker/model/static-pod.ts'
-import { guardedPod, guardReasons } from './guarded-pods.ts'
+import { guardedPod, guardReasons, hasOnlyPromotedMirrors } from './guarded-pods.ts'
 
 test.each([
   ['shop', 'ReplicaSet', 'copied', 'auto', ['handle']],
@@ -82,4 +82,57 @@ test('the file server of a shared volume is guarded in place of its clients, and
   }
   expect(guarded('a'.repeat(32), 'kube-system')).toMatchObject({ name: 'retail/one', volumes: ['pv'] })
   expect(guarded('from-the-api', 'retail', [{ persistentVolumeClaim: { claimName: 'data' } }])).toBeUndefined()
+})
+
+const promoted = { mirror: {}, promotion: { from: 'a' } }
+
+test.each<[string, object[], boolean]>([
+  ['promoted mirrors', [promoted, promoted], true],
+  ['no PVCs', [], false],
+  ['a mirror and a copy', [promoted, { ...promoted, mirror: undefined }], false],
+  ['a mirror that was promoted from another node', [{ ...promoted, promotion: { from: 'b' } }], false],
+  ['a mirror that was promoted by force', [{ ...promoted, promotion: { from: 'a', forced: true } }], false],
+  ['a shared mirror', [{ ...promoted, share: {} }], false],
+])('whether a predecessor can write nothing if the pod has %s', (_, states, expected) => {
+  // One object stands for the PVC, the PV and the volume of each name.
+  const get = (_: object, __: string, name: string) => ({
+    object: { spec: { ...states[Number(name)], volumeName: name, csi: { driver: volumeDriver, volumeHandle: name } } },
+  })
+  const records = new Map(states.map((status, index) => [`volumes/${index}`, { value: { status } }]))
+  const volumes = states.map((_, index) => ({ name: 'data', persistentVolumeClaim: { claimName: `${index}` } }))
+  const pod = { spec: { containers: [], volumes } }
+  expect(hasOnlyPromotedMirrors(pod, 'a', { get } as never, records as never)).toBe(expected)
+})
+
+const viewOf = (objects: Record<string, object | undefined>): never =>
+  ({ get: ({ resource }: { resource: string }) => ({ object: objects[resource] }) }) as never
+const namespaces = { metadata: { labels: bindingLabels('shop') } }
+
+test.each([
+  ['auto', 'shop', true],
+  ['auto', 'other', false],
+  ['manual', 'shop', false],
+  [undefined, 'shop', false],
+])('whether a file server is guarded with the failover %p in the site %s', (failover, site, isGuarded) => {
+  const volumes = failover
+    ? { spec: { mode: 'copied', policy: { failover }, claim: { namespace: 'retail' } } }
+    : undefined
+  const metadata = { uid: 'a'.repeat(32), namespace: 'kube-system', annotations: { [servedVolumeAnnotation]: 'pv' } }
+  expect(guardedPod({ metadata }, '', site, viewOf({ namespaces, volumes }))?.isOrdinal).toBe(
+    isGuarded ? false : undefined,
+  )
+})
+
+test.each([
+  ['san', true, { isOrdinal: false, hasExternalVolumes: true }],
+  ['san', false, undefined],
+  [volumeDriver, true, undefined],
+])('the guard of a pod with a volume of the driver %s, with the safeguards: %p', (driver, hasSafeguards, expected) => {
+  const persistentvolumeclaims = { spec: { volumeName: 'pv' } }
+  const view = viewOf({ namespaces, persistentvolumeclaims, persistentvolumes: { spec: { csi: { driver } } } })
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'db', uid: 'owner', controller: true }]
+  const spec = { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }
+  expect<unknown>(
+    guardedPod({ metadata: { ownerReferences }, spec }, '', 'shop', view, undefined, hasSafeguards),
+  ).toEqual(expected && expect.objectContaining(expected))
 })

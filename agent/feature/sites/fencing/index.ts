@@ -1,6 +1,7 @@
 export { hasFailedDisk, hearsGuardOf } from './grants/contacts.ts'
 export { GuardFiles } from './guard/files.ts'
 export { guardReasons, hasOnlyPromotedMirrors, isPinned } from './guarded-pods.ts'
-export { fenceWaitsOf, guardPrefix, isSoleVoter } from './protocol/records.ts'
+export { fenceWaitsOf, modeOf, reliesOnGrants } from './protocol/mode.ts'
+export { guardPrefix, isSoleVoter } from './protocol/records.ts'
 export type { GuardHealth } from './status.ts'
 export type { HungAgent } from './supervision.ts'

@@ -1,6 +1,6 @@
 /** Plain files stand for cgroups, and `cat` for the guard and the pod. guard/guard.test.ts has real ones, and needs root. */
 
-import { afterEach, expect, spyOn, test } from 'bun:test'
+import { afterEach, expect, mock, spyOn, test } from 'bun:test'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -142,4 +142,40 @@ test('a ban that could not be written is written at the next attempt', async () 
   expect(() => server.ban(pod)).toThrow('ENOSPC')
   server.ban(pod)
   expect(files.order?.banned).toEqual([pod])
+})
+
+test("the guard's report tells of a fault, and of the pods for which it resets the host", async () => {
+  const { server, pod, unstarted, report, instruct } = await scene()
+  instruct(pod, { ...unstarted, name: 'shop/csi', hasExternalVolumes: true })
+  report()
+  expect([server.hasFault, server.resetsHost, server.resetsFor]).toEqual([false, false, undefined])
+  report({ resetsHost: true, fault: { kind: 'disk', reason: '' } })
+  expect([server.hasFault, server.resetsHost, server.resetsFor]).toEqual([true, true, ['shop/csi']])
+  expect(server.isRunnable({ ...pod, hasExternalVolumes: true })).toBe(true)
+})
+
+test('a guard runs for its peers, and only a guard that may be quiet hears that the agent is idle', async () => {
+  const { options, files, report, ensure, server, instruct } = await scene()
+  instruct()
+  const [peers, write] = [{ self: 'a', others: {} }, spyOn(files, 'writeOrder')]
+  for (const _ of 'twice') server.setPeers(peers)
+  server.noteIdle()
+  expect([write.mock.calls.length, server.needsGuard]).toEqual([1, true])
+  server.setPeers({ ...peers, mayBeQuiet: true })
+  server.noteIdle()
+  expect(files.order).toMatchObject({ confirmedMs: 1, idleMs: expect.any(Number) })
+  server.setPeers(undefined)
+  report({ guarded: [], contacts: { sinceMs: 0, grantedMs: {}, answeredMs: {} } })
+  server.keepGuard()
+  expect(ensure).toHaveBeenCalledTimes(1)
+  const grants = () => ({})
+  expect(new OwnServer({ ...options, grants }).grants).toBe(grants)
+})
+
+test('a kill is logged only if something is left of the pod', async () => {
+  const { options, pod, unstarted } = await scene()
+  const warn = mock()
+  const server = new OwnServer({ ...options, log: { warn } as never })
+  for (const one of [unstarted, pod]) server.kill(one)
+  expect(warn).toHaveBeenCalledTimes(1)
 })

@@ -1,6 +1,7 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
-import { Fencer, type GrantEvidence } from './protocol/fencer.ts'
+import type { GrantEvidence } from './protocol/contract.ts'
+import { Fencer } from './protocol/fencer.ts'
 import { type FencingLog, isSoleVoter } from './protocol/records.ts'
 
 type Report = (

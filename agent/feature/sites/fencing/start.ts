@@ -23,9 +23,9 @@ import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
+import { fenceWaitsOf } from './protocol/mode.ts'
 import {
   type FencingLog,
-  fenceWaitsOf,
   type GuardedPod,
   hasOpenFence,
   isReplaced,

@@ -2,7 +2,7 @@
 
 import { type VolumeRecord, type VolumeState, volumeRecordPrefix } from '../../../../api/object/volume-kind.ts'
 import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
-import { fenceWaitsOf, type GuardFiles, hasFailedDisk, hearsGuardOf } from '../fencing/index.ts'
+import { type GuardFiles, hasFailedDisk, hearsGuardOf, reliesOnGrants } from '../fencing/index.ts'
 
 type Records = OwnSiteLog['records']
 
@@ -14,7 +14,7 @@ export const volumesOn = (records: Records, node: string): VolumeState[] =>
 /** Whether the node is the primary of most of the site's volumes. Its guard then shows the standby that it is alive. */
 export function keepsVote(records: Records, node: string): boolean {
   const hasMost = 2 * volumesOn(records, node).length > records.list(volumeRecordPrefix).length
-  return hasMost && fenceWaitsOf(records)?.[node] !== undefined
+  return hasMost && reliesOnGrants(node, records)
 }
 
 /** See `SiteLogOptions.defersTo`. */

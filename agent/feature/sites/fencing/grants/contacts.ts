@@ -2,8 +2,8 @@
 
 import { challengeEveryMs, suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import type { GuardFiles, GuardReport } from '../guard/files.ts'
+import type { GrantEvidence } from '../protocol/contract.ts'
 import { reportedFault } from '../protocol/exchange.ts'
-import type { GrantEvidence } from '../protocol/fencer.ts'
 
 /** For how long, up to its report, the guard has had no challenge from the node. Undefined if it has never had one. */
 export function unchallengedMs(report: GuardReport | undefined, node: string): number | undefined {

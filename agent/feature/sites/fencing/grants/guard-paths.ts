@@ -12,6 +12,7 @@ import type { GuardFiles, GuardReport } from '../guard/files.ts'
 import type { GuardedServer } from '../protocol/confirmation.ts'
 import { answeredWithinMs, isLargeSite, type Peers } from '../protocol/exchange.ts'
 import type { Hosts } from '../protocol/lease.ts'
+import { modeOf } from '../protocol/mode.ts'
 import { unchallengedMs } from './contacts.ts'
 import { guardUnreachable } from './warnings.ts'
 
@@ -30,7 +31,7 @@ const warnAfterMs = 60_000
 /** Once the path has worked, the neighbour's firewall is already open. */
 const warnOfProvenPathAfterMs = 40_000
 
-/** The agent's care for the paths between its guard and the others. */
+/** Gives the guard its peers and keys, opens its port, and notices which peers it cannot reach. */
 export class GuardPaths {
   readonly #listeners = new Set<(rules: AllowRule[]) => void>()
   /** The keys for each peer, by the keyring from which they were derived. */
@@ -54,7 +55,8 @@ export class GuardPaths {
    */
   peersOf(hosts: Hosts, isReliedOn: boolean, isLearner = false): Peers | undefined {
     const { order } = this.files
-    if (!(this.hasLevel || isReliedOn || order?.usesGrants) || Object.keys(hosts).length === 0) return undefined
+    const mode = modeOf({ hasLevel: this.hasLevel, usesGrants: order?.usesGrants, isGranting: isReliedOn })
+    if (mode.name === 'arp' || Object.keys(hosts).length === 0) return undefined
     // A guard gets new keys only from its agent.
     const linked = new Set(this.#linked)
     const keptFor = (name: string): string[] => (linked.has(name) ? [] : (order?.peers?.others[name]?.keys ?? []))
@@ -75,10 +77,9 @@ export class GuardPaths {
   }
 
   readonly grants: GuardedServer['grants'] = (hosts) => {
-    if (!this.hasLevel) return undefined
     const [{ report }, names] = [this.files, Object.keys(hosts)]
     const isPathProven = names.length > 0 && names.every(this.#isGranting(report, undefined))
-    return { isPathProven, waitMs: report?.fenceWaitMs }
+    return { hasLevel: this.hasLevel, isPathProven, waitMs: report?.fenceWaitMs }
   }
 
   readonly followRules: FollowGuardRules = (listener) => {
@@ -108,13 +109,14 @@ export class GuardPaths {
 
   /** The neighbours whose grants this server's lease needs but does not get, although their agents respond. */
   get unreachable(): string[] {
-    return this.files.order?.usesGrants ? this.#blockedFor(grantedLeaseMs) : []
+    return modeOf(this.files.order).name === 'grants' ? this.#blockedFor(grantedLeaseMs) : []
   }
 
   get warnings(): Warning[] {
-    const usesGrants = this.files.order?.usesGrants === true
-    const names = this.hasLevel ? this.#blockedFor(usesGrants ? warnOfProvenPathAfterMs : warnAfterMs) : []
-    return names.length > 0 ? [guardUnreachable(names, guardPort, usesGrants)] : []
+    if (modeOf({ hasLevel: this.hasLevel }).name === 'arp') return []
+    const mode = modeOf(this.files.order).name
+    const names = this.#blockedFor(mode === 'grants' ? warnOfProvenPathAfterMs : warnAfterMs)
+    return names.length > 0 ? [guardUnreachable(names, guardPort, mode)] : []
   }
 
   get #linked(): string[] {

@@ -3,12 +3,13 @@
 import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
-import { challengeEveryMs, fenceWaitMs, guardTickMs } from '../../../../control/object/failover-timing.ts'
+import { challengeEveryMs, guardTickMs } from '../../../../control/object/failover-timing.ts'
 import { processesBelow } from '../../../../worker/runtime/cgroup-signals.ts'
 import { Prober, type Probes } from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
 import { Exchange, type OpenSocket } from '../protocol/exchange.ts'
 import { expiredLease } from '../protocol/lease.ts'
+import { modeOf } from '../protocol/mode.ts'
 import type { GuardedPod } from '../protocol/records.ts'
 import { DiskProbe } from './disk-probe.ts'
 import { FaultWatch } from './fault-watch.ts'
@@ -97,7 +98,8 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
     next.kill.forEach(killPod)
     // The watchdog is armed before a pod may run, but gets more time only after the freeze.
     const freezes = state.frozen.length > 0
-    if (!freezes) watchdog.set(next.resetWithinMs, order?.usesGrants)
+    const mode = modeOf(order)
+    if (!freezes) watchdog.set(next.resetWithinMs, mode)
     next.thaw.forEach(thawPod)
     try {
       const watchdogProblem = watchdog.problem
@@ -111,13 +113,13 @@ export async function guardPods(machine: GuardMachine): Promise<void> {
         resetsHost: next.reset && !watchdogProblem,
         fault: faults.check(exchange, atMs),
         contacts: exchange?.contacts,
-        fenceWaitMs: order?.usesGrants && !freezes ? fenceWaitMs(watchdog.resetMs) : undefined,
+        fenceWaitMs: freezes ? undefined : mode.waitToPublish(watchdog.resetMs),
       })
     } catch {
       // A full /run must not prevent the freeze. The agent warns of the outdated report.
     }
     state.frozen.forEach(freezePod)
-    if (freezes && next.reset !== 'due') watchdog.set(next.resetWithinMs, order?.usesGrants)
+    if (freezes && next.reset !== 'due') watchdog.set(next.resetWithinMs, mode)
     if (next.exits) return exchange?.close()
     agent.killIfHung(atMs)
   }

@@ -6,9 +6,11 @@ import { join } from 'node:path'
 import { tryLockDirectory } from '../../../../../mesh/concurrency/directory-lock.ts'
 import * as failover from '../../failover/index.ts'
 import type { Order } from '../protocol/confirmation.ts'
+import { Exchange } from '../protocol/exchange.ts'
+import { pod } from '../test/log-with.ts'
 import * as guardFiles from './files.ts'
 import * as freezer from './freezer.ts'
-import { runGuard } from './guard.ts'
+import { guardPods, runGuard } from './guard.ts'
 import * as memory from './lock-code.ts'
 import { Watchdog } from './watchdog.ts'
 
@@ -70,7 +72,7 @@ test.each<[string, Record<number, Step>, string]>([
   const note = (name: string) => () => void events.push(`${second} ${name}`)
   for (const name of ['freeze', 'thaw', 'kill'] as const)
     spyOn(freezer, `${name}Pod`).mockReturnValue().mockImplementationOnce(note(name))
-  spyOn(memory, 'lockCode').mockReturnValue()
+  const lockCode = spyOn(memory, 'lockCode').mockReturnValue()
   let isArmed = true
   const feed = spyOn(Watchdog.prototype, 'set').mockImplementation((resetWithinMs) => {
     if (isArmed !== (resetWithinMs !== undefined)) note(isArmed ? 'disarm' : 'arm')()
@@ -97,6 +99,93 @@ test.each<[string, Record<number, Step>, string]>([
 
   await runGuard(directory).catch((error) => expect(error).toBe(end))
   expect(events.join(', ')).toBe(expected)
+  expect(lockCode).toHaveBeenCalled()
   expect([kill.mock.calls, feed.mock.calls.length]).toEqual([[[process.pid, 'SIGKILL']], second + 1])
   expect(host.files.report!.frozen.length > 0).toBe(expected.includes('freeze') && !expected.includes('thaw'))
+})
+
+const peers = { self: 'a', others: {}, mayBeQuiet: true as const }
+const withPeers: Order = {
+  pods: [{ ...pod, hasExternalVolumes: true }],
+  confirmedMs: 0,
+  hosts: { b: '' },
+  peers,
+  usesGrants: true,
+}
+
+interface Host {
+  /** Of the watchdog. */
+  problem?: string
+  fault?: object
+  /** The results of reading the exemption. */
+  exemptions?: boolean[]
+}
+
+/** Runs one tick for each step, with that step's time and order. The guard exits after the last step. */
+async function eventsOf(steps: [atMs: number, order: Order][], { problem, fault, exemptions }: Host = {}) {
+  const [events, reports] = [[] as string[], [] as guardFiles.GuardReport[]]
+  const note = (name: string) => () => void events.push(name)
+  const files = {
+    get order() {
+      return steps[reports.length]![1]
+    },
+    get isExempt() {
+      return exemptions?.shift() === true
+    },
+    nowMs: () => steps[reports.length]![0],
+    writeReport: (report: guardFiles.GuardReport) => reports.push(report),
+  }
+  spyOn(Bun, 'sleep').mockImplementation(async (ms) => note(`sleep ${ms}`)())
+  spyOn(Exchange.prototype, 'pause').mockImplementation(note('pause'))
+  spyOn(Exchange.prototype, 'challenge').mockImplementation(function (this: Exchange, isQuiet) {
+    note(`${isQuiet ? 'quiet' : 'loud'} ${this.peers.self}`)()
+    Object.assign(this, { fault })
+  })
+  await guardPods({
+    files,
+    freezer: { freezePod: note('freeze'), thawPod: note('thaw'), killPod: note('kill') },
+    watchdog: { set: note('feed'), problem },
+    agent: { killIfHung: note('watch') },
+    openSocket: () => note('open')() ?? { close: note('close') },
+    isLeaving: () => reports.length === steps.length - 1,
+  } as never)
+  return { events: events.join(', '), reports }
+}
+
+test('a guard challenges its peers until its lease ends, and stops feeding the watchdog a minute later', async () => {
+  const { events, reports } = await eventsOf([
+    [0, withPeers],
+    [3000, { ...withPeers, peers: { ...peers, self: 'renamed' } }],
+    [10_000, withPeers],
+    [70_000, { ...withPeers, peers: undefined }],
+    [71_000, withPeers],
+  ])
+  expect(events.split(/, watch, /)).toEqual([
+    'open, quiet a, feed',
+    'sleep 500, loud renamed, feed',
+    'sleep 500, pause, freeze, feed',
+    'sleep 500, close, freeze',
+    'sleep 1000, open, pause, freeze, close',
+  ])
+  expect(reports[0]).toMatchObject({ hasWatchdog: true, resetsHost: true, fenceWaitMs: 25_000 })
+  expect(reports[2]!.fenceWaitMs).toBeUndefined()
+})
+
+test('a guard with a fault is loud, and a guard without a watchdog promises no reset', async () => {
+  const steps = [0, 500, 1000].map((atMs): [number, Order] => [atMs, withPeers])
+  const { events, reports } = await eventsOf(steps, { problem: 'no device', fault: { kind: 'disk' } })
+  expect(events).toMatch(/quiet a.*loud a/)
+  expect(reports[0]).toMatchObject({ hasWatchdog: false, resetsHost: false })
+})
+
+test.each([
+  [[true, true], 5000],
+  [[true, false], 0],
+  [[false, true], 0],
+])('an exemption that is %j before and after the order confirms the lease at %d ms', async (exemptions, atMs) => {
+  expect((await eventsOf([[5000, withPeers]], { exemptions })).reports[0]!.lease.confirmedMs).toBe(atMs)
+})
+
+test('a guard without external volumes promises no reset', async () => {
+  expect((await eventsOf([[0, { ...withPeers, pods: [pod] }]])).reports[0]!.resetsHost).toBeUndefined()
 })

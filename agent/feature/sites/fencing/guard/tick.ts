@@ -1,40 +1,26 @@
 /** What the guard decides at each tick. Pure; all times are milliseconds since the host booted. */
-import {
-  freezeAfterMs,
-  grantedLeaseMs,
-  grantedWatchdogMs,
-  probeAfterMs,
-  resetHostAfterMs,
-  stayArmedMs,
-  suspectAfterMs,
-  watchdogMs,
-} from '../../../../control/object/failover-timing.ts'
+import { resetHostAfterMs, stayArmedMs } from '../../../../control/object/failover-timing.ts'
 import type { Order } from '../protocol/confirmation.ts'
-import { type Lease, mayRun, withAnswer, withConfirmation, withGrant } from '../protocol/lease.ts'
+import { type Lease, mayRun, type Responses, withConfirmation } from '../protocol/lease.ts'
+import { modeOf } from '../protocol/mode.ts'
 import { isExternal } from '../protocol/records.ts'
 
-/** It is part of the report, so the next guard continues from it. */
+/** The state is part of the guard's report, so the next guard continues from it. */
 export interface GuardState {
   lease: Lease
   /** The freezer files of the frozen pods. */
   frozen: string[]
-  /** A promise: no exemption disarms the watchdog before this time. */
+  /** The guard promises that no exemption disarms the watchdog before this time. */
   armedUntilMs?: number
 }
 
-export interface TickFacts {
-  /** Taken before the other facts, so the exemption held at this time or later. */
+export interface TickFacts extends Responses {
+  /** The time before the other facts were collected, so the exemption held at this time or later. */
   atMs: number
   order: Order | undefined
   isExempt: boolean
-  /** The hosts that have replied to the last probe, and when it was sent. */
-  replies: { host: string; askedMs: number }[]
-  /** See `Contacts.answeredMs`. */
-  grants?: Lease['answeredMs'] | undefined
   /** The guard got SIGTERM, and its pods have exited or had their time. */
   isLeaving: boolean
-  /** Taken after the other facts. */
-  nowMs: number
 }
 
 export interface Tick {
@@ -54,17 +40,14 @@ export interface Tick {
   exits: boolean
 }
 
-export function tick(
-  before: GuardState,
-  { atMs, order, isExempt, replies, grants = {}, isLeaving, nowMs }: TickFacts,
-): Tick {
-  const guarded = (order?.pods ?? []).map(({ freezer }) => freezer)
-  let lease = order ? withConfirmation(before.lease, isExempt ? atMs : order.confirmedMs) : before.lease
-  const usesGrants = order?.usesGrants === true
-  const [leaseMs, resetMs] = usesGrants ? [grantedLeaseMs, grantedWatchdogMs] : [freezeAfterMs, watchdogMs]
-  if (usesGrants) for (const [host, askedMs] of Object.entries(grants)) lease = withGrant(lease, host, askedMs, nowMs)
-  else for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs)
-  const lasts = (forMs: number): boolean => mayRun(lease, order?.hosts, nowMs + forMs, leaseMs)
+export function tick(before: GuardState, facts: TickFacts): Tick {
+  const { atMs, order, isExempt, isLeaving, nowMs } = facts
+  const mode = modeOf(order)
+  const pods = order?.pods ?? []
+  const guarded = pods.map(({ freezer }) => freezer)
+  const confirmed = order ? withConfirmation(before.lease, isExempt ? atMs : order.confirmedMs) : before.lease
+  const lease = mode.extendLease(confirmed, facts)
+  const lasts = (forMs: number): boolean => mayRun(lease, order?.hosts, nowMs + forMs, mode.leaseMs)
   const stopped = isLeaving || !lasts(0) ? guarded : []
   const frozen = order?.isFinal ? [] : stopped
   const isIdle = isLeaving || guarded.length === 0
@@ -74,19 +57,19 @@ export function tick(
   // A hardware watchdog's timeout counts twice. Without the rest of the lease, the agent would have no time to replace a guard.
   const spareMs = [12_000, 8000, 4000].find((forMs) => stopped.length > 0 || lasts(forMs)) ?? 0
   const checkedMs = (isIdle ? order?.idleMs : undefined) ?? lease.confirmedMs
-  const resetsHost = usesGrants && order.pods.some(isExternal)
-  const armedMs = isIdle || atMs >= armedUntilMs ? undefined : resetMs + spareMs
+  const resetsHost = mode.resetsHost && pods.some(isExternal)
+  const armedMs = isIdle || atMs >= armedUntilMs ? undefined : mode.watchdogMs + spareMs
   // A shutdown can hang with the volumes mounted, so the guard leaves the watchdog armed.
-  const leavingMs = lasts(0) ? resetHostAfterMs : resetMs
+  const leavingMs = lasts(0) ? resetHostAfterMs : mode.watchdogMs
   return {
     state: { lease, frozen, armedUntilMs },
     guarded,
     kill: order?.isFinal ? stopped : [],
     thaw: before.frozen.filter((freezer) => !frozen.includes(freezer)),
-    probes: !usesGrants && order?.hosts !== undefined && atMs - lease.confirmedMs >= probeAfterMs && lasts(0),
+    probes: order?.hosts !== undefined && mode.probes(atMs - lease.confirmedMs) && lasts(0),
     // Each grant delays this server's fence, but none can thaw its pods.
     challenges: stopped.length === 0,
-    isQuiet: order?.peers?.mayBeQuiet === true && usesGrants && nowMs - checkedMs < suspectAfterMs,
+    isQuiet: order?.peers?.mayBeQuiet === true && mode.mayBeQuiet(nowMs - checkedMs),
     resetWithinMs: isLeaving && resetsHost && !isExempt ? leavingMs : armedMs,
     reset: resetsHost ? (lasts(-resetHostAfterMs) ? 'promised' : 'due') : undefined,
     exits: isLeaving || (isIdle && !order?.peers),

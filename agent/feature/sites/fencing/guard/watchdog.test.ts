@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freezeAfterMs, resetHostAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { grants } from '../protocol/grants.ts'
 import { expiredLease } from '../protocol/lease.ts'
 import { warningsOf } from '../status.ts'
 import { addWatchdog } from '../test/plain-watchdog.ts'
@@ -79,9 +80,9 @@ test.each([
   let seconds = 0
   const watchdog = new Watchdog(root, (_, wanted) => (seconds = Math.max(least, wanted)))
   watchdog.set(watchdogMs)
-  watchdog.set(10_000, true)
+  watchdog.set(10_000, grants)
   expect([seconds, watchdog.resetMs, written(device).at(-1)]).toEqual([timeout, resetMs, resetMs ? '.' : 'V'])
-  watchdog.set(18_000, true)
+  watchdog.set(18_000, grants)
   if (identity === 'Software Watchdog') expect(seconds).toBe(12)
   watchdog.set(undefined)
 })

@@ -1,6 +1,8 @@
 import { dlopen } from 'bun:ffi'
 import { closeSync, constants, existsSync, openSync, writeSync } from 'node:fs'
-import { grantedWatchdogMs, resetHostAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import { resetHostAfterMs, watchdogMs } from '../../../../control/object/failover-timing.ts'
+import type { Mode } from '../protocol/contract.ts'
+import { modeOf } from '../protocol/mode.ts'
 import { type WatchdogDevice, watchdogDevices } from './watchdog-devices.ts'
 
 const { symbols: libc } = dlopen('libc.so.6', { ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' } })
@@ -15,9 +17,6 @@ function setDeviceTimeout(descriptor: number, seconds: number): number {
 
 /** Some chipsets, such as Intel's, reset only at the second expiry. */
 const expiries = ({ isSoftware }: WatchdogDevice): number => (isSoftware ? 1 : 2)
-
-/** A slower device would delay every failover by minutes. */
-const maxPublishedSeconds = 30
 
 const ticksPerSearch = 5
 
@@ -36,7 +35,7 @@ interface Slot {
 export class Watchdog {
   readonly #slots = new Map<string, Slot>()
   #ticks = 0
-  #usesGrants = false
+  #mode = modeOf()
 
   /** @param root see `watchdogDevices`; without it, no device is used */
   constructor(
@@ -58,13 +57,10 @@ export class Watchdog {
     return times.length > 0 ? Math.min(...times) : undefined
   }
 
-  /**
-   * Call it at each tick. Undefined disarms.
-   * @param usesGrants the other servers then wait for `resetMs`, so a slower device is suitable too
-   */
-  set(resetWithinMs: number | undefined, usesGrants = false): void {
-    if (usesGrants !== this.#usesGrants) for (const slot of this.#slots.values()) slot.isSuitable = undefined
-    this.#usesGrants = usesGrants
+  /** Call this at each tick. An undefined time disarms the devices, and another mode examines them again. */
+  set(resetWithinMs: number | undefined, mode: Mode = modeOf()): void {
+    if (mode !== this.#mode) for (const slot of this.#slots.values()) slot.isSuitable = undefined
+    this.#mode = mode
     if (this.root !== undefined && this.#ticks++ % ticksPerSearch === 0) {
       for (const [path, { descriptor, isSuitable }] of this.#slots)
         if (descriptor === undefined && (isSuitable === undefined || !existsSync(path))) this.#slots.delete(path)
@@ -88,7 +84,7 @@ export class Watchdog {
   #examine(slot: Slot): void {
     const { device } = slot
     const descriptor = open(slot)
-    const shortest = (this.#usesGrants ? grantedWatchdogMs : watchdogMs) / 1000 / expiries(device)
+    const shortest = this.#mode.watchdogMs / 1000 / expiries(device)
     const chosen = device.isSoftware
       ? shortest
       : device.isAlarmOnly
@@ -96,7 +92,7 @@ export class Watchdog {
         : this.requestTimeout(descriptor, shortest)
     slot.leastSeconds = Math.max(shortest, chosen)
     slot.seconds = undefined
-    slot.isSuitable = chosen <= (this.#usesGrants ? maxPublishedSeconds : shortest)
+    slot.isSuitable = this.#mode.acceptsWatchdog(chosen, shortest)
     slot.problem = slot.isSuitable ? undefined : `${device.identity} cannot reset the server in time`
   }
 
@@ -109,8 +105,8 @@ export class Watchdog {
     if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
       this.requestTimeout(descriptor, least)
     slot.seconds = seconds
-    // After a rollback, the old guard kills this one and feeds only the first device. With "V", the others stop at that kill.
-    writeSync(descriptor, slot.device.isFirst || this.#usesGrants ? '.' : 'V')
+    // A device whose last write was "V" stops when the guard is killed.
+    writeSync(descriptor, slot.device.isFirst || this.#mode.armsEveryWatchdog ? '.' : 'V')
   }
 }
 

@@ -2,6 +2,7 @@ import { expect, mock, test } from 'bun:test'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { logWith, pod } from '../test/log-with.ts'
 import { confirm, type GuardedServer, needsConfirmation, type Order } from './confirmation.ts'
+import type { GuardedPod } from './records.ts'
 
 const fenced = { 'fences/a': { isComplete: true } }
 const recorded = { 'pods/shop/db-0': { uid: 'first', node: 'a' } }
@@ -141,4 +142,97 @@ test.each<[string, object, Partial<GuardedServer>, boolean]>([
 ])('whether a server with %s needs a confirmation', (_, records, state, isNeeded) => {
   const { server, log } = scene(records, { order: undefined, pods: () => [], ...state })
   expect(needsConfirmation(server, log)).toBe(isNeeded)
+})
+
+type Facts = ReturnType<NonNullable<GuardedServer['grants']>>
+const [withArp, withGrants] = [undefined, true as const].map((usesGrants) => ({
+  pods: [],
+  confirmedMs: 0,
+  hosts,
+  usesGrants,
+}))
+
+test.each<[string, Order | undefined, Facts, number | undefined, (true | undefined)[], number | undefined]>([
+  ['a peer does not grant', withArp, {}, undefined, [undefined], undefined],
+  ['all peers grant', withArp, { isPathProven: true, waitMs: 1 }, undefined, [true], undefined],
+  ['the guard has reported its wait', withGrants, { waitMs: 25_000 }, undefined, [true, true], 25_000],
+  ['the guard reports no wait', withGrants, {}, 25_000, [true], 25_000],
+  ['the server has booted', undefined, {}, 25_000, [true], 25_000],
+  ['the level was restored', withGrants, { hasLevel: false, waitMs: 25_000 }, 25_000, [true, undefined], undefined],
+])('the orders and the published wait when %s', async (_, order, facts, before, usesGrants, after) => {
+  const state = { order, pods: () => [], grants: () => ({ hasLevel: true, ...facts }) }
+  const { log, server, orders, run } = scene({ 'guards/a': { hosts, waitMs: before } }, state)
+  expect(needsConfirmation(server, log)).toBe(before !== after || order?.usesGrants !== usesGrants.at(-1))
+  await run()
+  expect(orders).toEqual(usesGrants.map((usesGrants) => ({ pods: [], confirmedMs: 1, hosts, usesGrants })))
+  expect(log.own.records.get('guards/a')!.value).toEqual({ hosts, waitMs: after })
+})
+
+test('a server that does not know of grants withdraws its wait, and new hosts do not switch a guard', async () => {
+  const old = scene({ 'guards/a': { hosts, waitMs: 25_000 } })
+  const moved = scene({}, { hosts: () => ({}) })
+  await Promise.all([old.run(), moved.run()])
+  expect(old.log.own.records.get('guards/a')!.value).toEqual({ hosts })
+  expect(moved.orders.map(({ usesGrants }) => usesGrants)).toEqual([undefined, undefined])
+})
+
+const other: GuardedPod = { ...pod, uid: 'other', isOrdinal: false, volumes: [] }
+const external: GuardedPod = { ...other, uid: 'external', hasExternalVolumes: true }
+const leaving: GuardedPod = { ...external, uid: 'leaving' }
+const withdrawn = { waitMs: 25_000, resetsHost: undefined }
+
+test.each<[string, GuardedPod[], GuardedPod[], string[], object]>([
+  ['one of two such pods ends', [external, leaving], [pod, external], ['first external'], {}],
+  ['the last such pod ends', [leaving], [pod], ['first leaving', 'first'], withdrawn],
+  ['the safeguards are turned off', [leaving], [{ ...other, uid: 'leaving' }], ['leaving', 'leaving'], withdrawn],
+])('the orders of a server with external volumes when %s', async (_, before, pods, uids, change) => {
+  const promise = { hosts, waitMs: 25_001, resetsHost: true }
+  const state = { order: { ...withGrants!, pods: before }, pods: () => pods, resetsHost: true }
+  const { log, orders, run } = scene({ 'guards/a': promise }, { ...state, grants: () => ({}) })
+  await run()
+  expect(orders.map((order) => order.pods.map(({ uid }) => uid).join(' '))).toEqual(uids)
+  expect(orders.at(-1)!.usesGrants).toBe(true)
+  expect(log.own.records.get('guards/a')!.value).toEqual({ ...promise, ...change })
+})
+
+test.each([
+  ['has not reported its wait', undefined, true],
+  ['has no watchdog', 25_000, false],
+])('a server whose guard %s promises no reset', async (_, waitMs, resetsHost) => {
+  const { log, run } = scene({}, { order: withGrants, pods: () => [external], resetsHost, grants: () => ({ waitMs }) })
+  await run()
+  expect(log.own.records.get('guards/a')!.value).toEqual({ hosts, waitMs })
+})
+
+test('the last pod with external volumes leaves the order only after a write', async () => {
+  const { orders, run } = scene({}, { order: { ...withArp!, pods: [leaving] }, pods: () => [] })
+  await run()
+  expect(orders.map(({ pods }) => pods)).toEqual([[leaving], []])
+})
+
+test('a pod without records is killed after the first stage of a fence', async () => {
+  const { server, run } = scene({ 'fences/a': { isComplete: false, leaseEnded: true }, 'volumes/data': null })
+  await run()
+  expect(server.kill).toHaveBeenCalledWith(pod)
+})
+
+const yielded = { 'fences/a': { isComplete: true, yielded: { kind: 'disk' } } }
+const faulty = {
+  hasFault: true,
+  order: { pods: [pod, other, { ...pod, hasExternalVolumes: true as const }], confirmedMs: 0 },
+}
+
+test.each<[string, object, Partial<GuardedServer>, string, boolean, number[]]>([
+  ['it has yielded and has a fault', yielded, faulty, 'ab', true, [2]],
+  ['it has yielded and has booted', yielded, { hasFault: true, order: undefined }, 'ab', true, []],
+  ['its fault has ended', yielded, {}, 'ab', false, [0]],
+  ['it has not yielded', fenced, { hasFault: true }, 'ab', false, [0]],
+  ['it is the only voter', yielded, { hasFault: true }, 'a', false, [0]],
+])('whether a server keeps its fence when %s', async (_, fence, state, voters, isKept, podCounts) => {
+  const { log, server, orders } = scene({ ...fence, ...volume('b') }, state, voters)
+  await confirm(server, log)
+  expect([log.own.records.get('fences/a') !== undefined, orders.map(({ pods }) => pods.length)]).toEqual([
+    isKept,
+    podCounts,
+  ])
 })

@@ -1,7 +1,8 @@
-/** How a server earns the right to run its guarded pods. All I/O is passed in, so the simulation runs this code. */
+/** Renews a server's right to run its guarded pods from the site log. All I/O is passed in, so the simulator runs this code. */
 import { type Fence, fencePrefix } from '../../../../control/object/fencing.ts'
 import type { Peers } from './exchange.ts'
 import type { Hosts } from './lease.ts'
+import { modeOf } from './mode.ts'
 import {
   type FencingLog,
   type GuardedPod,
@@ -43,8 +44,8 @@ export interface GuardedServer {
   readonly frozen: GuardedPod[]
   /** Undefined while the neighbours are unknown. */
   hosts(): Hosts | undefined
-  /** Undefined below the feature level for grants. `waitMs` is the guard's word that it has switched. */
-  grants?(hosts: Hosts): { isPathProven: boolean; waitMs: number | undefined } | undefined
+  /** The facts for `modeOf`. The guard reports `waitMs` once it has switched to grants. */
+  grants?(hosts: Hosts): { hasLevel?: boolean; isPathProven?: boolean; waitMs?: number | undefined }
   /** See `GuardReport.resetsHost`. */
   readonly resetsHost?: boolean
   /** Its guard asks to yield. */
@@ -60,7 +61,7 @@ export interface GuardedServer {
 /** Lifts this server's fence, kills the pods that were replaced, and renews the lease of the rest. Throws StoreError. */
 export async function confirm(server: GuardedServer, { own, client }: FencingLog): Promise<void> {
   const { name } = server
-  // Taken first, because the agent may stand still for any time after the barrier.
+  // The time is read first, because the agent may stall for any time after the barrier.
   const confirmedMs = server.uptimeMs()
   const wasSoleVoter = isSoleVoter(own.status, name)
   await own.barrier()
@@ -103,7 +104,7 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
       pods: [...pods.filter(({ uid }) => !leaving.some((pod) => pod.uid === uid)), ...leaving],
       confirmedMs,
       hosts: changesHosts ? undefined : hosts,
-      usesGrants: promise?.value.waitMs ? true : usesGrants,
+      usesGrants: modeOf(promise?.value).name === 'grants' ? true : usesGrants,
     })
     await client.commit([
       { key: guardPrefix + name, version: promise?.version ?? 0, value: { hosts, waitMs, resetsHost } },
@@ -114,27 +115,20 @@ export async function confirm(server: GuardedServer, { own, client }: FencingLog
   if (wasSoleVoter && isSoleVoter(own.status, name) && !own.records.get(fencePrefix + name)) server.exempt()
 }
 
+/** The next order and record. The guard switches to grants first, and the record follows once the guard has reported its wait. */
 function promiseOf(
   server: GuardedServer,
   pods: GuardedPod[],
   hosts: Hosts,
   promise: GuardRecord | undefined,
 ): Pick<Order, 'usesGrants'> & Omit<GuardRecord, 'hosts'> {
-  const protocol = protocolOf(server, hosts, promise?.resetsHost ? { hosts, waitMs: promise.waitMs! - 1 } : promise)
-  if (!protocol.waitMs || !server.resetsHost || !pods.some(isExternal)) return protocol
-  return { ...protocol, waitMs: protocol.waitMs + 1, resetsHost: true }
-}
-
-/** The guard switches to grants first, and the record follows. Only a cluster that is restored to a lower level switches back. */
-function protocolOf(
-  server: GuardedServer,
-  hosts: Hosts,
-  promise: GuardRecord | undefined,
-): Pick<Order, 'usesGrants'> & Pick<GuardRecord, 'waitMs'> {
-  const grants = server.grants?.(hosts)
-  if (!grants) return {}
-  if (server.order?.usesGrants) return { usesGrants: true, waitMs: grants.waitMs ?? promise?.waitMs }
-  return grants.isPathProven || promise?.waitMs ? { usesGrants: true, waitMs: promise?.waitMs } : {}
+  const { hasLevel, isPathProven, waitMs: reportedMs } = server.grants?.(hosts) ?? { hasLevel: false }
+  const publishedMs = promise?.resetsHost ? promise.waitMs! - 1 : promise?.waitMs
+  const next = modeOf({ hasLevel, isPathProven, usesGrants: server.order?.usesGrants, waitMs: publishedMs })
+  if (next.name !== 'grants') return {}
+  const waitMs = modeOf(server.order) === next ? (reportedMs ?? publishedMs) : publishedMs
+  const resetsHost = modeOf({ waitMs }).resetsHost && server.resetsHost && pods.some(isExternal)
+  return resetsHost ? { usesGrants: true, waitMs: waitMs! + 1, resetsHost } : { usesGrants: true, waitMs }
 }
 
 /** A server without guarded pods needs no lease, and so causes no traffic. */

@@ -1,27 +1,12 @@
-import {
-  fencedAfterMs,
-  leaseEndedAfterMs,
-  provenSilenceMs,
-  suspectAfterMs,
-} from '../../../../control/object/failover-timing.ts'
+import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { fencePrefix } from '../../../../control/object/fencing.ts'
-import type { OwnSiteLog, RecordChange } from '../../../../framework/state/site-logs.ts'
+import type { OwnSiteLog, RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
 import type { Silence } from '../../failover/index.ts'
+import type { Evidence, GrantEvidence, Mode, SilenceOf } from './contract.ts'
 import { isLargeSite } from './exchange.ts'
 import { reportsNeeded } from './lease.ts'
+import { modeOf } from './mode.ts'
 import { type FenceRecord, type GuardRecord, guardPrefix, isSoleVoter } from './records.ts'
-
-type SilenceOf = (node: string) => Silence | undefined
-
-/** What this server knows while its guard may be granting. */
-export interface GrantEvidence {
-  /** Below the feature level, an earlier release may have left a false `waitMs` in its record. */
-  hasLevel: boolean
-  /** The latest period in which the guard certainly granted that node nothing. */
-  silenceOf: SilenceOf
-  /** See `Contacts.quietMs`. */
-  quietMs?: number | undefined
-}
 
 /** How long a report waits for each server whose turn comes earlier. */
 const turnMs = 250
@@ -41,62 +26,63 @@ export class Fencer {
   /** The changes to commit now. `own` may be outdated, because each change names the version that it saw. */
   changes(own: OwnSiteLog, arpSilenceOf: SilenceOf, nowMs: number, grants?: GrantEvidence): RecordChange[] {
     const self = this.#self
-    const { records, status } = own
-    return records.list<GuardRecord>(guardPrefix).flatMap(({ key: guardKey, value: promise, version }) => {
-      const { hosts } = promise
+    return own.records.list<GuardRecord>(guardPrefix).flatMap(({ key: guardKey, value: promise, version }) => {
       const node = guardKey.slice(guardPrefix.length)
-      const waitMs = grants?.hasLevel ? promise.waitMs : undefined
-      const ungranted = grants ? grants.silenceOf(node) : always
-      // A guard relies on grants before its record says so.
-      const silence = waitMs ? ungranted : overlap(arpSilenceOf(node), ungranted)
-      if (!silence || !Object.hasOwn(hosts, self) || isSoleVoter(status, node)) return []
+      const evidence: Evidence = { self, node, own, arpSilenceOf, grants, nowMs }
+      const mode = modeOf({ hasLevel: grants?.hasLevel ?? false, waitMs: promise.waitMs, isGranting: !!grants })
+      const silence = mode.silenceOf(evidence)
+      if (!silence || !Object.hasOwn(promise.hosts, self) || isSoleVoter(own.status, node)) return []
       const key = fencePrefix + node
-      const [fence, seen] = [records.get<FenceRecord>(key), this.#seen.get(node)]
-      const write = (value: FenceRecord): RecordChange[] => [{ key, version: fence?.version ?? 0, value }]
-      if (!fence) {
-        const heardMs = Math.max(silence.fromMs, waitMs ? (own.heardAtMs?.(node) ?? nowMs) : -Infinity)
-        if (waitMs && silence.toMs - Math.max(heardMs, grants?.quietMs ?? heardMs) < suspectAfterMs) return []
-        // A server that only this one cannot hear lifts each fence at once, and each write wears the disks.
-        if (seen && seen.atMs >= heardMs && nowMs - seen.atMs < fencedAfterMs) return []
-        return write({ id: `${self}/${version}/${nowMs}`, reporters: [], isComplete: false })
+      const fence = own.records.get<FenceRecord>(key)
+      if (fence) {
+        const value = this.#withReport(fence, promise, mode, silence, evidence)
+        return value ? [{ key, version: fence.version, value }] : []
       }
-      const { id, isComplete, leaseEnded, reporters, leaseReporters = [] } = fence.value
-      if (seen?.id !== id)
-        this.#seen.set(node, { id, atMs: nowMs, confirmedMs: waitMs ? this.#lastConfirmationMs(own, nowMs) : nowMs })
-      if (isComplete) return []
-      const sinceMs = Math.max(this.#seen.get(node)!.confirmedMs, silence.fromMs)
-      const provenMs = silence.toMs - sinceMs
-      // After a takeover, nobody is left to agree.
-      const needed = status.fork > 0 && isSoleVoter(status, self) ? 1 : reportsNeeded(hosts)
-      const next = { ...fence.value }
-      if (waitMs && provenMs >= leaseEndedAfterMs && !leaseEnded) {
-        next.leaseReporters = [...new Set([...leaseReporters, self])]
-        next.leaseEnded = next.leaseReporters.length >= needed
-      }
-      if (waitMs ? provenMs >= waitMs : nowMs - sinceMs >= fencedAfterMs && provenMs >= provenSilenceMs) {
-        next.reporters = [...new Set([...reporters, self])]
-        next.isComplete = next.reporters.length >= needed
-      }
-      if (Bun.deepEquals(next, fence.value)) return []
-      if (!isLargeSite(hosts)) return write(next)
-      const unfenced = Object.keys(hosts).filter((name) => !records.get(fencePrefix + name))
-      const place = placeOf(self, unfenced, next.reporters.length > reporters.length ? reporters : leaseReporters)
-      return this.#waitedMs(node, fence.version, nowMs) >= place * turnMs ? write(next) : []
+      const heardMs = mode.suspectedSinceMs(silence, evidence)
+      if (heardMs === undefined) return []
+      // A server that only this server cannot hear lifts each fence at once, and each write wears the disks.
+      const seen = this.#seen.get(node)
+      if (seen && seen.atMs >= heardMs && nowMs - seen.atMs < fencedAfterMs) return []
+      return [{ key, version: 0, value: { id: `${self}/${version}/${nowMs}`, reporters: [], isComplete: false } }]
     })
+  }
+
+  /** The fence with this server's report. Undefined if this server has nothing new to report, or must wait for its turn. */
+  #withReport(
+    fence: SiteRecord<FenceRecord>,
+    promise: GuardRecord,
+    mode: Mode,
+    silence: Silence,
+    evidence: Evidence,
+  ): FenceRecord | undefined {
+    const { self, node, own, nowMs } = evidence
+    const { id, isComplete, leaseEnded, reporters, leaseReporters = [] } = fence.value
+    if (this.#seen.get(node)?.id !== id)
+      this.#seen.set(node, { id, atMs: nowMs, confirmedMs: mode.lastConfirmationMs(evidence) })
+    if (isComplete) return undefined
+    const sinceMs = Math.max(this.#seen.get(node)!.confirmedMs, silence.fromMs)
+    const proven = mode.stagesAfter(silence.toMs - sinceMs, nowMs - sinceMs, promise)
+    // After a takeover, no other server is left to agree.
+    const needed = own.status.fork > 0 && isSoleVoter(own.status, self) ? 1 : reportsNeeded(promise.hosts)
+    const next = { ...fence.value }
+    if (proven.leaseEnded && !leaseEnded) {
+      next.leaseReporters = [...new Set([...leaseReporters, self])]
+      next.leaseEnded = next.leaseReporters.length >= needed
+    }
+    if (proven.isComplete) {
+      next.reporters = [...new Set([...reporters, self])]
+      next.isComplete = next.reporters.length >= needed
+    }
+    if (Bun.deepEquals(next, fence.value)) return undefined
+    if (!isLargeSite(promise.hosts)) return next
+    const unfenced = Object.keys(promise.hosts).filter((name) => !own.records.get(fencePrefix + name))
+    const place = placeOf(self, unfenced, next.reporters.length > reporters.length ? reporters : leaseReporters)
+    return this.#waitedMs(node, fence.version, nowMs) >= place * turnMs ? next : undefined
   }
 
   #waitedMs(node: string, version: number, nowMs: number): number {
     if (this.#waiting.get(node)?.version !== version) this.#waiting.set(node, { version, sinceMs: nowMs })
     return nowMs - this.#waiting.get(node)!.sinceMs
-  }
-
-  /**
-   * No confirmation succeeds after the fence, and in a pair none without a message to this server. If the vote came late, as after an
-   * outage of the switch, the partner gets the whole wait to reconnect.
-   */
-  #lastConfirmationMs(own: OwnSiteLog, nowMs: number): number {
-    const heardMs = own.heardAtMs?.() ?? nowMs
-    return isSoleVoter(own.status, this.#self) && nowMs - heardMs < leaseEndedAfterMs ? heardMs : nowMs
   }
 }
 
@@ -109,8 +95,3 @@ function placeOf(self: string, hosts: string[], reporters: string[]): number {
   const waiting = hosts.filter((name) => !reporters.includes(name)).sort()
   return [...waiting.filter((name) => name > last), ...waiting.filter((name) => name < last)].indexOf(self)
 }
-
-const always: Silence = { fromMs: -Infinity, toMs: Infinity }
-
-const overlap = (one: Silence | undefined, other: Silence | undefined): Silence | undefined =>
-  one && other && { fromMs: Math.max(one.fromMs, other.fromMs), toMs: Math.min(one.toMs, other.toMs) }

@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
-import { answersNeeded, expiredLease, mayRun, reportsNeeded, withAnswer, withConfirmation } from './lease.ts'
+import { arp } from './arp.ts'
+import { answersNeeded, expiredLease, mayRun, reportsNeeded, withConfirmation } from './lease.ts'
 
 const hostsOf = (names: string) => Object.fromEntries([...names].map((name) => [name, '']))
 const lease = withConfirmation(expiredLease, 10_000)
@@ -22,12 +23,13 @@ test.each<[string, string | undefined, Record<string, number>, number]>([
   ['answers of a majority', 'bcd', { b: 20_000, c: 21_000 }, 35_000],
   ['an answer while the hosts change', undefined, { b: 20_000 }, 25_000],
 ])('the end of a lease with %s', (_, names, answers, endMs) => {
-  const extended = Object.entries(answers).reduce((old, [host, atMs]) => withAnswer(old, host, atMs), lease)
+  const replies = Object.entries(answers).map(([host, askedMs]) => ({ host, askedMs }))
+  const extended = arp.extendLease(lease, { replies, nowMs: Infinity })
   const hosts = names ? hostsOf(names) : undefined
-  expect([mayRun(extended, hosts, endMs - 1), mayRun(extended, hosts, endMs)]).toEqual([true, false])
+  expect([endMs - 1, endMs].map((atMs) => mayRun(extended, hosts, atMs, arp.leaseMs))).toEqual([true, false])
 })
 
 test('a host boots without a lease, and an old confirmation does not shorten a lease', () => {
-  expect(mayRun(expiredLease, hostsOf('b'), 0)).toBe(false)
+  expect(mayRun(expiredLease, hostsOf('b'), 0, arp.leaseMs)).toBe(false)
   expect(withConfirmation(lease, 5000)).toEqual(lease)
 })

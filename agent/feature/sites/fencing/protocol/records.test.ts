@@ -2,12 +2,27 @@
 import { expect, test } from 'bun:test'
 import { type ReplicatedVolume, volumeRecordPrefix } from '../../../../../api/object/volume-kind.ts'
 import stored from '../../../../../test/fixtures/site-failover-1.json'
-import { fencedPrecondition, fencePrefix } from '../../../../control/object/fencing.ts'
+import {
+  fenceAnnotation,
+  fencedPrecondition,
+  fenceMarkOf,
+  fencePrefix,
+  formatFenceMark,
+  isSameFence,
+} from '../../../../control/object/fencing.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import { MemorySiteLogs } from '../../../../framework/test/memory-site-logs.ts'
 import { logWith, pod } from '../test/log-with.ts'
 import { Fencer } from './fencer.ts'
-import { isForgotten, isReplaced, recordKeysOf, removalsOf } from './records.ts'
+import {
+  hasOpenFence,
+  isExternal,
+  isForgotten,
+  isReplaced,
+  promisesReset,
+  recordKeysOf,
+  removalsOf,
+} from './records.ts'
 
 const logs = new MemorySiteLogs('shop', 'other')
 await logs.of('shop')!.commit(stored.map((record) => ({ ...record, version: 0 })))
@@ -68,4 +83,24 @@ test.each<[object, string, boolean]>([
     { key: 'fences/b', version: 0, value: null },
   ]
   expect(removalsOf(own, (node) => node === 'b')).toEqual(isDeleted ? deletions : [])
+})
+
+test('a promise of a reset, an open fence and an external volume are recognized', () => {
+  const { own, put } = logWith({ 'guards/a': { resetsHost: true }, 'fences/a': { isComplete: true } })
+  expect([...'ab'].map((node) => promisesReset(node, own.records))).toEqual([true, undefined])
+  expect(hasOpenFence(own.records)).toBe(false)
+  put({ 'fences/b': { isComplete: false } })
+  expect(hasOpenFence(own.records)).toBe(true)
+  expect([isExternal(pod), isExternal({ ...pod, hasExternalVolumes: true })]).toEqual([false, true])
+})
+
+const marked = (text: string) => ({ metadata: { annotations: { [fenceAnnotation]: text } } })
+
+test.each([
+  [{ id: 'a/1', isComplete: false, atMs: 0 }, 'lease-ended,1970-01-01T00:00:00.000Z,a/1'],
+  [{ id: 'a/1', isComplete: true, atMs: 0, hasFailedDisk: true }, 'complete,1970-01-01T00:00:00.000Z,a/1,disk-failed'],
+])('the mark %j on a Node is %s', (mark, text) => {
+  expect([formatFenceMark(mark), fenceMarkOf(marked(text))]).toEqual([text, mark])
+  expect([fenceMarkOf({}), fenceMarkOf(marked('complete,never,a/1'))]).toEqual([undefined, undefined])
+  expect(['a/1', 'a/2'].map((id) => isSameFence(marked(text), marked(`complete,2027,${id}`)))).toEqual([true, false])
 })

@@ -97,11 +97,3 @@ export const hasOpenFence = (records: OwnSiteLog['records']): boolean =>
 
 export const isSoleVoter = ({ voters }: SiteLogStatus, node: string): boolean =>
   voters.length === 1 && voters[0] === node
-
-/** `GuardRecord.waitMs` by node name. Undefined if no server's lease depends on grants. */
-export function fenceWaitsOf(records: OwnSiteLog['records']): Record<string, number> | undefined {
-  const waits = records
-    .list<GuardRecord>(guardPrefix)
-    .flatMap(({ key, value: { waitMs } }) => (waitMs ? [[key.slice(guardPrefix.length), waitMs] as const] : []))
-  return waits.length > 0 ? Object.fromEntries(waits) : undefined
-}

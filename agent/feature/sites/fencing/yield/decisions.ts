@@ -5,7 +5,8 @@ import { nodeFaultAfterMs, suspectAfterMs, yieldEveryMs } from '../../../../cont
 import { type Fault, fencePrefix } from '../../../../control/object/fencing.ts'
 import type { OwnSiteLog, RecordChange } from '../../../../framework/state/site-logs.ts'
 import type { GuardReport } from '../guard/files.ts'
-import { type FenceRecord, fenceWaitsOf, isSoleVoter } from '../protocol/records.ts'
+import { reliesOnGrants } from '../protocol/mode.ts'
+import { type FenceRecord, isSoleVoter } from '../protocol/records.ts'
 
 type Records = OwnSiteLog['records']
 
@@ -67,7 +68,7 @@ export const isFault = ({ sinceMs, seenMs }: Outage): boolean => seenMs - sinceM
 
 /** Whether the node has something to yield, and refusing its grants would end its lease. */
 export function canYield(node: string, records: Records): boolean {
-  if (!fenceWaitsOf(records)?.[node] || records.get<FenceRecord>(fencePrefix + node)?.value.yielded) return false
+  if (!reliesOnGrants(node, records) || records.get<FenceRecord>(fencePrefix + node)?.value.yielded) return false
   return (
     records.list<VolumeRecord>(volumeRecordPrefix).some(({ value }) => value.status.primary === node) ||
     records.list<{ node: string }>('pods/').some(({ value }) => value.node === node)

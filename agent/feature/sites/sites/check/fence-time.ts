@@ -1,27 +1,23 @@
 import { siteArbiter } from '../../../../../api/object/site-kind.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { routerArbiter } from '../../../../../mesh/pair/arbiter.ts'
-import {
-  fenceWaitMs,
-  leaseEndedAfterMs,
-  pairReactionMs,
-  reactionMs,
-} from '../../../../control/object/failover-timing.ts'
+import { fenceWaitMs, reactionMs } from '../../../../control/object/failover-timing.ts'
 import { keyOf, nameOf } from '../../../../control/object/meta.ts'
+import { modeOf } from '../../fencing/index.ts'
 import { type Outcome, stops } from './prediction.ts'
-import type { Scenario } from './scenario.ts'
-import { serversOf } from './scenario.ts'
+import { type Scenario, serversOf } from './scenario.ts'
 
-/** From a server's death until its bound pod runs elsewhere. Undefined unless that server's lease comes from grants. */
-export function grantedRecoveryMs({ facts, site, failure }: Scenario, hasOnlyMirrors: boolean): number | undefined {
+/** The time from a server's death until its protected pod runs elsewhere, if the pod waits only for the fence. */
+export function fenceRecoveryMs(scenario: Scenario, hasOnlyMirrors = false, verdictMs = reactionMs): number {
+  const { facts, site, failure } = scenario
   const log = facts.siteLogs.get(site)
-  const plannedMs = facts.allowsGrants ? fenceWaitMs() : undefined
-  const waitMs = log === 'planned' ? plannedMs : log?.fenceWaitsMs?.[failure.node ?? '']
-  const isPrompt =
+  const waitMs = log === 'planned' ? fenceWaitMs() : log?.fenceWaitsMs?.[failure.node ?? '']
+  const mode = modeOf({ hasLevel: log === 'planned' ? facts.allowsGrants === true : undefined, waitMs })
+  const isPromptPair =
     log === 'planned'
       ? serversOf(site, facts).length === 2 && siteArbiter(facts.siteSpecs.get(site)).kind !== 'router'
       : log?.voters.length === 2 && log.arbiter !== routerArbiter
-  return waitMs && (hasOnlyMirrors ? leaseEndedAfterMs : waitMs) + (isPrompt ? pairReactionMs : reactionMs)
+  return mode.recoveryMs({ waitMs, verdictMs, hasOnlyMirrors, isPromptPair })
 }
 
 /** Whether the pod's server is reset when it is isolated, so that the pod's CSI volumes can be released. */

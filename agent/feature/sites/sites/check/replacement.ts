@@ -15,7 +15,7 @@ import { isOnNode } from '../../../../control/object/volume-match.ts'
 import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { nodeNamed, pinsItsNode, unsharedStorageOf, workloadOf } from './facts.ts'
-import { fenceObstacle, grantedRecoveryMs, isResetFor } from './fence-time.ts'
+import { fenceObstacle, fenceRecoveryMs, isResetFor } from './fence-time.ts'
 import { type Outcome, stops } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -56,14 +56,13 @@ export function replacementOf(pod: Pod, scenario: Scenario): Replacement {
   if (isResetFor(pod, scenario)) return afterReset(candidates, scenario)
   if (kind !== 'StatefulSet') return evicted(pod, dead, candidates, scenario)
   return usesSiteLog(namespace, scenario) && !isEdgeNode(dead) && claimNamesOf(pod).length === 0
-    ? { ...recoversAfter(grantedRecoveryMs(scenario, false) ?? reactionMs + fencedAfterMs), candidates }
+    ? { ...recoversAfter(fenceRecoveryMs(scenario)), candidates }
     : stops('statefulset', 'its pods are not replaced while their node is unreachable')
 }
 
 function afterReset(candidates: Node[], scenario: Scenario): Replacement {
   if (!scenario.hasClusterQuorum) return stops('pvc', "its CSI volumes move only with the cluster's quorum")
-  const fencedMs = grantedRecoveryMs(scenario, false) ?? reactionMs + fencedAfterMs
-  return fenceObstacle(scenario) ?? { ...recoversAfter(fencedMs + hostIsResetAfterMs), candidates }
+  return fenceObstacle(scenario) ?? { ...recoversAfter(fenceRecoveryMs(scenario) + hostIsResetAfterMs), candidates }
 }
 
 /** Why no neighbour would report this node as dead. */
@@ -102,11 +101,11 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
   const waitsOnlyForFence = delayMs === fencedAfterMs && set.every(siteOwnerOf)
   const hasOnlyMirrors = !set.some(awaitsFence) && set.length === claimNamesOf(pod).length
-  const grantedMs = waitsOnlyForFence ? grantedRecoveryMs(scenario, hasOnlyMirrors) : undefined
+  const verdictMs = isFast ? reactionMs : gracePeriodMs
   return {
     ...(forecast.isStale &&
       !facts.acceptsStaleCopies && { code: 'no-replica', reason: `the copy on ${to} is ${lossSeconds} s behind` }),
-    ...recoversAfter(grantedMs ?? (isFast ? reactionMs : gracePeriodMs) + delayMs),
+    ...recoversAfter(waitsOnlyForFence ? fenceRecoveryMs(scenario, hasOnlyMirrors, verdictMs) : verdictMs + delayMs),
     lossSeconds,
     candidates: [nodeNamed(facts, to)],
   }
