@@ -2,22 +2,20 @@ import { siteNamePattern, siteNameRule } from '../../api/object/site.ts'
 import { voterCounts } from '../../mesh/consensus/members.ts'
 import { voterRules } from '../../mesh/consensus/voter-selection.ts'
 import { removeMember } from '../../mesh/identity/admission.ts'
-import { clusterKeyPair, joinKeyPair } from '../../mesh/identity/cluster-key.ts'
 import type { LiveKeyring } from '../../mesh/identity/keys/live-keyring.ts'
 import { encodeRecord, type Member, stateKeys, type TokenRecord, tokenError } from '../../mesh/identity/member.ts'
-import type { TokenEndpoints } from '../../mesh/identity/token.ts'
-import { createToken, revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
+import { revokeToken, type TokenOptions } from '../../mesh/identity/token-service.ts'
 import { underlayOnly } from '../../mesh/link/underlay-addresses.ts'
-import { dhtOf, formatDht } from '../../mesh/swarm/dht-choice.ts'
+import type { Mesh } from '../../mesh/node/index.ts'
+import { knownVoters } from '../../mesh/node/known-peers.ts'
+import { dhtOf } from '../../mesh/swarm/dht-choice.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
 import { edgeTokenWarning } from './assignment/edge-token.ts'
 import { edgeNodesUse, siteTokensUse } from './assignment/state.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
-import { knownVoters } from './known-peers.ts'
-import type { Mesh } from './mesh.ts'
-import { hostAddresses, joinReachWarning, reachableAt, tokenOrder } from './own-addresses.ts'
+import { joinReachWarning } from './own-addresses.ts'
 import { removeInTurn } from './removal/vote-handover.ts'
 import {
   type AwaitedNode,
@@ -124,45 +122,14 @@ async function create(
   if (site !== undefined && !siteNamePattern.test(site))
     throw new AdminRefusal(`a site's name must have ${siteNameRule}`)
   await assertWritable(sources)
-  const { options, cluster, mesh } = sources
+  const { cluster, mesh } = sources
   // A peer of an older release would give the keyring to whoever has the token.
   if (isEdge) await cluster.levels.require(site === undefined ? edgeNodesUse : siteTokensUse)
   const { finding } = mesh
   const reach = dhtOf(finding) === 'none' ? undefined : { ...mesh.swarm.network.facts(), isMapped: finding.isMapped }
-  const warnings = [
-    joinReachWarning(waysToJoin(options, cluster, mesh), reach),
-    isEdge && edgeTokenWarning({ site }, nodes),
-  ]
+  const warnings = [joinReachWarning(cluster.waysToJoin(), reach), isEdge && edgeTokenWarning({ site }, nodes)]
   const warning = warnings.filter(Boolean).join('; ') || undefined
-  return { token: await createJoinToken(sources, { ttlMs, uses, isEdge, site }), warning }
-}
-
-/** Creates a join token and returns its text, which is secret and is not stored. */
-export async function createJoinToken(
-  { options, liveKeyring: { current: keyring }, mesh, cluster }: AdminSources,
-  wishes: TokenOptions,
-): Promise<string> {
-  const clusterKey = clusterKeyPair(keyring).publicKey.toString('hex')
-  const joinKey = keyring.rotation && joinKeyPair(keyring).publicKey.toString('hex')
-  const ways = waysToJoin(options, cluster, mesh)
-  const nowMs = mesh.consensus.clock.nowMs()
-  const dht = mesh.meshOptions.dht && formatDht(mesh.meshOptions.dht)
-  const { text } = await createToken(cluster.membership, clusterKey, ways, { ...wishes, joinKey, dht }, nowMs)
-  return text
-}
-
-function waysToJoin(
-  { mesh }: MemberOptions,
-  { membership }: OpenCluster,
-  { links, swarm, isInside, meshOptions }: Mesh,
-): TokenEndpoints {
-  const own = reachableAt(meshOptions, hostAddresses(isInside)).udp
-  const others = membership.members.filter(({ key }) => key !== links.self)
-  const ofOthers = others.flatMap(({ key }) => underlayOnly(membership.addresses(key), isInside).udp)
-  const known = [...new Set([...mesh.rendezvous, ...swarm.rendezvous])]
-  // A server that has only IPv6 needs one of these among the first six.
-  const rendezvous = known.toSpliced(4, 0, ...swarm.ipv6Rendezvous.slice(0, 2))
-  return { members: tokenOrder(own, ofOthers), rendezvous: [...new Set(rendezvous)] }
+  return { token: await cluster.createToken({ ttlMs, uses, isEdge, site }), warning }
 }
 
 function listedToken({ mesh }: AdminSources, token: TokenRecord): ListedToken {

@@ -3,19 +3,15 @@ import { resolve } from 'node:path'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { isPlausibleTime } from '../../mesh/clock/plausible-time.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
-import { joinCluster } from '../../mesh/identity/join.ts'
 import type { Joined } from '../../mesh/identity/join-protocol.ts'
 import { createKeyring, type Keyring, parseKeyring, writeKeyring } from '../../mesh/identity/keyring.ts'
 import type { NodeKey } from '../../mesh/identity/node-key.ts'
 import { readPrivateFile, writePrivateFile } from '../../mesh/identity/private-file.ts'
 import { createRecoveryKey } from '../../mesh/identity/recovery-key.ts'
 import { parseToken } from '../../mesh/identity/token.ts'
-import type { PeerAddresses, PeerKey, Role } from '../../mesh/link/links.ts'
+import type { Role } from '../../mesh/link/links.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { parseDht } from '../../mesh/swarm/dht-choice.ts'
-import { SwarmJoinDialler } from '../../mesh/swarm/join-dialler.ts'
-import { Multicast } from '../../mesh/swarm/lan/multicast.ts'
-import { WebSocketJoinDialler } from '../../mesh/websocket/join-dialler.ts'
+import { joinByToken } from '../../mesh/node/enter.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
 import { assertFreeSpace } from '../framework/disk-space.ts'
 import { checkHost, UnusableRangeError } from '../network/pod-network/pod-network.ts'
@@ -27,9 +23,7 @@ import {
 } from './assignment/node-assignment.ts'
 import { assertAgrees, firstAssignment, requestedName } from './assignment/requested-assignment.ts'
 import type { MemberOptions } from './flags.ts'
-import { writeJoinedDht, writeKnownPeers } from './known-peers.ts'
 import { NodeRemovedError } from './leave.ts'
-import { staysOnLoopback } from './own-addresses.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface JoinOrCreateOptions {
@@ -170,39 +164,12 @@ export async function joinWith(
   { text, from }: FoundToken,
   complete: (joined: Joined) => Promise<void>,
 ): Promise<Joined & { assignment: NodeAssignment }> {
-  const { options, directory, nodeKey, log, signal } = enter
-  const token = parseToken(text)
+  const { options, directory, log } = enter
   const name = requestedName(options)
-  const rendezvous = [...new Set([...options.mesh.rendezvous, ...token.endpoints.rendezvous])]
-  log.info('joining a cluster', { token: from, name, members: token.endpoints.members.join(' ') })
-  const met = new Map<PeerKey, PeerAddresses>()
-  const multicast = new Multicast({
-    secret: Buffer.from(token.clusterKey, 'hex'),
-    usesIpv6: token.endpoints.members.some((endpoint) => endpoint.startsWith('[')),
-    clock: systemClock,
-    log,
-    changed: () => {
-      for (const [key, addresses] of multicast.peers) met.set(key, addresses)
-    },
-  })
-  const searches = !staysOnLoopback({ ...options.mesh, rendezvous })
-  if (searches) await multicast.start()
-  const joined = await joinCluster({
-    token: { ...token, endpoints: { ...token.endpoints, rendezvous } },
-    nodeKey,
-    name,
-    log,
-    signal,
-    retrying: enter.retrying,
-    replace: options.join.replace,
-    diallers: [
-      new WebSocketJoinDialler(() => [...met.values()].flatMap(({ webSocket }) => webSocket.map(endpointIn))),
-      ...(searches
-        ? [new SwarmJoinDialler({ dht: options.mesh.dht ?? parseDht(token.dht) ?? 'public', more: () => met, log })]
-        : []),
-    ],
-  }).finally(() => multicast.close())
-  const { member, members } = joined
+  log.info('joining a cluster', { token: from, name, members: parseToken(text).endpoints.members.join(' ') })
+  const { replace } = options.join
+  const joined = await joinByToken({ ...enter, files: directory, network: options.mesh, name, token: text, replace })
+  const { member } = joined
   const settings = joined.settings as ClusterSettings
   const assignment: NodeAssignment = {
     ...settings,
@@ -212,12 +179,6 @@ export async function joinWith(
     isFounder: false,
     ...(joined.lineage !== undefined && { lineages: [joined.lineage] }),
   }
-  const others = members.filter((other) => other.member.key !== member.key)
-  await writeKnownPeers(directory.peers, {
-    peers: new Map(others.map((other) => [other.member.key, other.addresses])),
-    rendezvous,
-  })
-  await writeJoinedDht(directory.joinedDht, token.dht)
   // The assignment is written first: with only a keyring, the next start would create a new cluster.
   await writeAssignment(directory.assignment, assignment)
   await complete(joined)
@@ -225,9 +186,4 @@ export async function joinWith(
   // A setting that is left from another cluster would otherwise stop the node at some later start, with nobody watching.
   assertAgrees(options, assignment)
   return { ...joined, assignment }
-}
-
-/** `host:port` of a WebSocket's URL. */
-function endpointIn(url: string): string {
-  return new URL(url).host
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
+import { reachableAt, tokenOrder } from '../../mesh/node/addresses.ts'
 import { memberFlags } from './flags.ts'
-import { type DhtReach, joinReachWarning, reachableAt, tokenOrder } from './own-addresses.ts'
+import { type DhtReach, joinReachWarning } from './own-addresses.ts'
 
 const at = (flags: object, addresses: string[]) =>
   reachableAt(memberFlags.parse({ name: 'a', ...flags }).mesh, addresses)

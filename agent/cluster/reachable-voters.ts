@@ -1,5 +1,5 @@
 import type { PeerKey } from '../../mesh/link/links.ts'
-import { Mesh, type MeshSources } from './mesh.ts'
+import { type MeshSources, openMesh } from './mesh.ts'
 
 /** Long enough to establish a link to a running node, even over the internet. */
 const patienceMs = 10_000
@@ -9,7 +9,7 @@ const patienceMs = 10_000
  * for at most ten seconds.
  */
 export async function reachableVoters(sources: MeshSources, voters: readonly PeerKey[]): Promise<PeerKey[]> {
-  const mesh = await Mesh.open(sources, () => {})
+  const mesh = await openMesh(sources, () => {})
   const { links, remembered } = mesh
   try {
     const answering = () => {

@@ -1,7 +1,7 @@
+import type { Mesh } from '../../mesh/node/index.ts'
 import { StoreError } from '../../mesh/store/store.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { OpenCluster } from './cluster.ts'
-import type { Mesh } from './mesh.ts'
 import { correctTimeCall, showTimeCall } from './rpc.ts'
 
 const shown = (ms: number): string => new Date(ms).toISOString()

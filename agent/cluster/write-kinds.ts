@@ -24,3 +24,6 @@ export function isRenewal(transaction: Uint8Array): boolean {
 export function holdsSecret(message: Uint8Array): boolean {
   return Buffer.from(message.buffer, message.byteOffset, message.byteLength).includes(secretPrefix)
 }
+
+/** Kubernetes' rules for the mesh's log. */
+export const logPolicies = { mayWait: isNodeHeartbeat, mayDelay: isRenewal, isSecret: holdsSecret }

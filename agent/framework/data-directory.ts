@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { type MeshFiles, meshFilesAt } from '../../mesh/node/files.ts'
 
 /** The paths in a node's data directory, defined once so that backup, uninstall and tests agree. */
-export interface DataDirectory {
+export interface DataDirectory extends MeshFiles {
   root: string
-  nodeKey: string
-  keyring: string
   /** Where recovery keys were written on this server, one path in each line. */
   recoveryKeyPaths: string
   /** An edge node's list of members. It has this file instead of a keyring. */
@@ -18,12 +17,6 @@ export interface DataDirectory {
   joinToken: string
   /** Why the last join was refused. */
   joinRefusal: string
-  /** Members and where they were last reached. */
-  peers: string
-  /** The cluster's choice of DHT, from this node's join token or from the snapshot that it restored. */
-  joinedDht: string
-  /** DHT nodes and the last addresses of peers. It may be deleted. */
-  discovery: string
   /** The record of which alerts were sent to which receivers. */
   notified: string
   /** The bytes written to each flash disk in the last days. It may be deleted. */
@@ -42,8 +35,6 @@ export interface DataDirectory {
   /** The address of the web dashboard. The file exists while the dashboard is enabled. */
   page: string
   pageCertificate: string
-  operationsLog: string
-  view: string
   /** The history of this disk, and what this node remembers of its peers' disks. It is deleted with the view. */
   ancestry: string
   /** Which damaged file was last set aside, and when. */
@@ -111,18 +102,14 @@ export const defaultDataDirectory = '/var/lib/skein'
 export function dataDirectoryAt(root: string): DataDirectory {
   const below = (...names: string[]) => join(root, ...names)
   return {
+    ...meshFilesAt(root),
     root,
-    nodeKey: below('identity', 'node.json'),
-    keyring: below('identity', 'keyring.json'),
     recoveryKeyPaths: below('identity', 'recovery-key-paths'),
     roster: below('identity', 'roster.json'),
     apiCache: below('view', 'api-cache'),
     assignment: below('identity', 'place.json'),
     joinToken: below('identity', 'join-token'),
     joinRefusal: below('identity', 'join-refusal'),
-    peers: below('identity', 'peers.json'),
-    joinedDht: below('identity', 'dht'),
-    discovery: below('identity', 'discovery.json'),
     notified: below('identity', 'notified.json'),
     diskWrites: below('identity', 'disk-writes.json'),
     pendingUsers: below('identity', 'pending-users'),
@@ -133,8 +120,6 @@ export function dataDirectoryAt(root: string): DataDirectory {
     kubeconfig: below('identity', 'kubeconfig.yaml'),
     page: below('identity', 'page.json'),
     pageCertificate: below('identity', 'page-serving.json'),
-    operationsLog: below('operations'),
-    view: below('view', 'view.sqlite'),
     ancestry: below('view', 'ancestry.json'),
     lastRepair: below('view', 'last-repair.json'),
     stateCopy: below('view', 'support-copy'),

@@ -1,5 +1,5 @@
+import { staysOnLoopback } from '../../mesh/node/addresses.ts'
 import { type CoreOptions, coreFlags } from '../cluster/component-options.ts'
-import { staysOnLoopback } from '../cluster/own-addresses.ts'
 import { parseWithK3sNames } from '../feature/applications/k3s/index.ts'
 import { type GivenFlags, mergeFlags, OptionError } from '../framework/flags.ts'
 import { nodeFeatures } from './features.ts'

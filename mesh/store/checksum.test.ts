@@ -148,19 +148,26 @@ test.each([
 ])('with the checksums %j, the last node may replace its state: %p', async (checksums, expected) => {
   const network = new MemoryLinkNetwork()
   const heardAll = Promise.withResolvers<void>()
+  let isOutvoted = false
   const exchanges = checksums.map((_, at) => {
     const links = network.join(`${at}`)
+    const outvoted = () => {
+      isOutvoted ||= at === checksums.length - 1
+    }
     const differs = (reason: string): void => {
       if (at === checksums.length - 1 && reason.includes(`${at} peers`)) heardAll.resolve()
     }
-    const exchange = new ChecksumExchange({ links, generation: 1, leader: () => '0', logger: silentLogger, differs })
+    const exchange = new ChecksumExchange({
+      links,
+      generation: 1,
+      leader: () => '0',
+      logger: silentLogger,
+      differs,
+      outvoted,
+    })
     links.setPeers(new Map(checksums.map((_, peer) => [`${peer}`, { udp: [], webSocket: [] }])))
     return exchange
   })
-  let isOutvoted = false
-  exchanges.at(-1)!.onOutvoted = () => {
-    isOutvoted = true
-  }
   network.settle()
   for (const [at, exchange] of exchanges.entries()) exchange.reached({ position: 0, checksum: checksums[at]! })
   await heardAll.promise

@@ -46,10 +46,7 @@ test('only keyWriter commits to the store, only the installer writes CRDs, and o
   ])
   expect(filesWith(/consensus\s*\.requireLevel\((?!.*isDryRun: true)/g)).toEqual(['agent/cluster/level-gate.ts'])
   // These write the first entries of a new or restored log.
-  expect(filesWith(/\.raiseFeatureLevel\(/g)).toEqual([
-    'agent/cluster/cluster.ts',
-    'agent/cluster/encryption/first-entries.ts',
-  ])
+  expect(filesWith(/\.raiseFeatureLevel\(/g)).toEqual(['agent/cluster/encryption/first-entries.ts'])
 })
 
 test('a CRD changes only together with its revision, because upgraded clusters would keep the old schema', async () => {

@@ -7,11 +7,10 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { systemClock } from '../../mesh/clock/clock.ts'
-import { Consensus } from '../../mesh/consensus/consensus.ts'
 import { openLinks } from '../../mesh/link/open-links.ts'
-import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
+import { Replication } from '../../mesh/node/index.ts'
+import type { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
 import { StoreError } from '../../mesh/store/store.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import { WebSocketTransport } from '../../mesh/websocket/websocket-transport.ts'
@@ -34,22 +33,24 @@ let failure: string | undefined
 let store: ReplicatedStore | undefined
 let counter = 0
 const origin = `${config.number}-${crypto.randomUUID()}`
-const consensus = new Consensus({
-  directory: join(config.directory, 'log'),
-  seed: Buffer.alloc(32, 7),
-  generation: 1,
-  secret: Buffer.alloc(32, 100 + config.number),
-  cluster: 'fault test',
+const replication = new Replication({
   links,
   tunnels: openTunnels(links, logger),
-  clock: systemClock,
-  logger,
-  leadershipChanged: ({ role, term }) => {
-    if (role === 'leader') void writeFence(term)
+  files: { operationsLog: join(config.directory, 'log'), view: join(config.directory, 'view.sqlite') },
+  identity: {
+    seed: Buffer.alloc(32, 7),
+    generation: 1,
+    secret: Buffer.alloc(32, 100 + config.number),
+    cluster: 'fault test',
   },
+  log: logger,
   failed: (error) => {
     failure = error.message
   },
+})
+const { consensus } = replication
+await replication.leadership.follow(async ({ role, term }) => {
+  if (role === 'leader') void writeFence(term)
 })
 
 /** How the fenced writes ended. */
@@ -142,18 +143,8 @@ links.setPeers(
     ]),
   ),
 )
-const log = await consensus.open(config.number === 1)
-if (log.status.configuration.voters.length === 1 && config.number === 1) {
-  await log.readIndex()
-  await log.raiseFeatureLevel(compactStorageLevel)
-}
-consensus.keepVoters({ members: () => members, onChange: () => () => {} })
-store = await ReplicatedStore.open({
-  log,
-  viewFile: join(config.directory, 'view.sqlite'),
-  clock: consensus.clock,
-  logger,
-})
+const source = { members: () => members, onChange: () => () => {} }
+store = (await replication.open({ createsLog: config.number === 1 }, source)).store
 console.log('open')
 process.on('SIGTERM', async () => {
   await store!.close()

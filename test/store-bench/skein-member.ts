@@ -1,13 +1,8 @@
 /** A voter, or the learner that is read from, in a process of its own, over links; told what to do on standard input. */
 
 import { join } from 'node:path'
-import { systemClock } from '../../mesh/clock/clock.ts'
-import { Consensus } from '../../mesh/consensus/consensus.ts'
-import { compactStorageLevel } from '../../mesh/log/codec/feature-level.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { classIn } from '../../mesh/store/operation.ts'
-import { LocalState } from '../../mesh/store/replicated/local-state.ts'
-import { ReplicatedStore } from '../../mesh/store/replicated/replicated.ts'
+import { Replication } from '../../mesh/node/index.ts'
 import { restartWithRuntimeSettings } from '../../mesh/thread/runtime-settings.ts'
 import { openTunnels } from '../../mesh/tunnel/open-tunnels.ts'
 import { say, serveLines } from './lines.ts'
@@ -19,45 +14,32 @@ restartWithRuntimeSettings()
 process.stdin.on('end', () => process.exit(0))
 const [number, directory] = [Number(process.argv[2]), process.argv[3]!]
 const links = await openBenchLinks(number)
-const viewFile = join(directory, 'view.sqlite')
-const state = new LocalState(viewFile, silentLogger)
-const consensus = new Consensus({
-  directory: join(directory, 'log'),
-  seed,
-  generation: 1,
-  secret: new Uint8Array(32).fill(number),
-  cluster: 'bench',
+const replication = new Replication({
   links,
   tunnels: openTunnels(links, silentLogger),
-  state,
-  clock: systemClock,
-  logger: silentLogger,
-  leadershipChanged: ({ leader, term }) => say({ leader, term }),
-  batchClassOf: classIn,
-  rules: { probationMs: 0 },
+  files: { operationsLog: join(directory, 'log'), view: join(directory, 'view.sqlite') },
+  identity: { seed, generation: 1, secret: new Uint8Array(32).fill(number), cluster: 'bench' },
+  log: silentLogger,
+  policies: { rules: { probationMs: 0 } },
+})
+const { consensus } = replication
+await replication.leadership.follow(async ({ leader, term }) => {
+  if (term > 0) say({ leader, term })
 })
 links.connect()
-const log = await consensus.open(number === 0)
-const store = await ReplicatedStore.open({
-  log,
-  viewFile,
-  clock: consensus.clock,
-  logger: silentLogger,
-  opening: (opening) => {
-    state.store = opening
-  },
-})
-if (number === 0 && log.featureLevel < compactStorageLevel) await log.raiseFeatureLevel(compactStorageLevel)
 let memberCount = number === readerNumber ? readerNumber + 1 : voterCount
 const memberListeners = new Set<() => void>()
-consensus.keepVoters({
-  members: () => identities.slice(0, memberCount).map(({ key }) => ({ id: key, joinedMs: 0 })),
-  wantedVoters: () => voterCount,
-  onChange(changed) {
-    memberListeners.add(changed)
-    return () => memberListeners.delete(changed)
+const { store } = await replication.open(
+  { createsLog: number === 0 },
+  {
+    members: () => identities.slice(0, memberCount).map(({ key }) => ({ id: key, joinedMs: 0 })),
+    wantedVoters: () => voterCount,
+    onChange(changed) {
+      memberListeners.add(changed)
+      return () => memberListeners.delete(changed)
+    },
   },
-})
+)
 
 /** Events a second that all these watches of everything are given together. */
 async function watchAll(watches: number, seconds: number): Promise<number> {

@@ -1,10 +1,10 @@
 /** `skein network check` where no node is ready. */
 import { parseToken } from '../../../mesh/identity/token.ts'
+import { readJoinedDht, readKnownPeers } from '../../../mesh/node/known-peers.ts'
 import { chooseDht, parseDht } from '../../../mesh/swarm/dht-choice.ts'
 import { hostOf, isGlobal } from '../../../mesh/swarm/endpoint.ts'
 import { probeAlone } from '../../../mesh/swarm/netcheck/active-probe.ts'
 import { memberFlags } from '../../cluster/flags.ts'
-import { readJoinedDht, readKnownPeers } from '../../cluster/known-peers.ts'
 import { hostAddresses } from '../../cluster/own-addresses.ts'
 import { findToken } from '../../cluster/token-source.ts'
 import { type NetworkReport, reportOf } from '../../feature/network/network-check/index.ts'

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import type { KnownPeers } from '../../../mesh/node/known-peers.ts'
 import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
 import { TestNodes } from '../../../mesh/store/test/nodes.ts'
@@ -11,7 +12,6 @@ import { put } from '../../../mesh/store/test/put.ts'
 import { failureOf } from '../../../test/lab/failure.ts'
 import { until } from '../../../test/lab/until.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../framework/data-directory.ts'
-import type { KnownPeers } from '../known-peers.ts'
 import { DamageRepair, type DamageRepairSources } from './damage-repair.ts'
 import { orderReset, resetIfOrdered } from './log-reset.ts'
 import { activateNextState } from './next-state.ts'
@@ -54,7 +54,12 @@ function sourcesOf(id: string, known: Partial<KnownPeers> = {}, isOnTrial = fals
   return { directory: directoryOf(id), log: silentLogger, mesh, isOnTrial }
 }
 
-const repairOf = (...args: Parameters<typeof sourcesOf>) => DamageRepair.open(sourcesOf(...args))
+async function repairOf(id: string, known?: Partial<KnownPeers>, isOnTrial?: boolean): Promise<DamageRepair> {
+  const sources = sourcesOf(id, known, isOnTrial)
+  const state = new LocalState(nodes.viewFile(id), silentLogger, () => repair.record(nodes.viewFile(id)))
+  const repair: DamageRepair = await DamageRepair.open({ ...sources, mesh: { ...sources.mesh, state } })
+  return repair
+}
 
 const segmentOf = (id: string): string => join(directoryOf(id).operationsLog, 'db', '00000001.segment')
 

@@ -3,10 +3,10 @@ import { isDamagedFile } from '../../../mesh/hypercore-store/damage.ts'
 import { readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { PeerKey } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { KnownPeers } from '../../../mesh/node/known-peers.ts'
 import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import type { LocalState } from '../../../mesh/store/replicated/local-state.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import type { KnownPeers } from '../known-peers.ts'
 import { prepareEmptyState } from './next-state.ts'
 
 export interface DamageRepairSources {
@@ -53,7 +53,6 @@ export class DamageRepair {
       .then((record) => (record.format === 1 ? record : undefined))
       // An unreadable record must not keep the node from starting.
       .catch(() => undefined)
-    sources.mesh.state.onSetAside = () => repair.#save(sources.directory.view)
     return repair
   }
 
@@ -86,11 +85,12 @@ export class DamageRepair {
     })
     // The stored list of voters may be out of date, and other voters may be damaged too.
     await mesh.consensus.awaitOtherQuorum()
-    await this.#save(damage.file)
+    await this.record(damage.file)
     await prepareEmptyState(directory, {})
   }
 
-  async #save(file: string): Promise<void> {
+  /** Notes that the file was set aside. */
+  async record(file: string): Promise<void> {
     const { directory, log } = this.#sources
     this.#record = { format: 1, file, atMs: Date.now() }
     await writePrivateFile(directory.lastRepair, `${JSON.stringify(this.#record)}\n`).catch((error: Error) =>

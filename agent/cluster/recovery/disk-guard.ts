@@ -6,9 +6,9 @@ import { AncestryFile } from '../../../mesh/identity/ancestry/ancestry-file.ts'
 import { createPrivateDirectory } from '../../../mesh/identity/private-file.ts'
 import type { Links, PeerKey, Role } from '../../../mesh/link/links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { KnownPeers } from '../../../mesh/node/known-peers.ts'
 import { markOutdated } from '../../../mesh/site-log/log-file.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
-import type { KnownPeers } from '../known-peers.ts'
 import { prepareEmptyState } from './next-state.ts'
 
 /** This machine must not act as its node, so restarting it cannot help. */

@@ -8,10 +8,10 @@ import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../..
 import type { PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
 import { keyManagementLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import { maxRendezvous, writeKnownPeers } from '../../../mesh/node/known-peers.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import { type NodeAssignment, writeAssignment } from '../assignment/node-assignment.ts'
-import { maxRendezvous, writeKnownPeers } from '../known-peers.ts'
 
 /** The keys and assignment with which a node starts a new generation of its cluster, after a restore or recovery. */
 export interface NextGeneration {

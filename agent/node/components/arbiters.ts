@@ -1,6 +1,8 @@
+import type { Mesh } from '../../../mesh/node/index.ts'
+import { logIdentity } from '../../../mesh/node/log-identity.ts'
 import { createRouterArbiter, routerArbiter } from '../../../mesh/pair/arbiter.ts'
 import { Witnesses } from '../../../mesh/pair/witnesses.ts'
-import { logIdentity, type Mesh, type MeshSources } from '../../cluster/mesh.ts'
+import type { MeshSources } from '../../cluster/mesh.ts'
 import type { NeighbourWatch } from '../../feature/sites/failover/index.ts'
 
 /** The arbiters from which the cluster's log can claim a pairing. */

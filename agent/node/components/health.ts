@@ -1,7 +1,7 @@
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../mesh/node/index.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import type { Mesh } from '../../cluster/mesh.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { gauge } from '../../framework/metrics.ts'

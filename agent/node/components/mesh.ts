@@ -1,8 +1,9 @@
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { anyRole, peersOnly } from '../../../mesh/link/links.ts'
+import type { Mesh } from '../../../mesh/node/index.ts'
+import { knownVoters } from '../../../mesh/node/known-peers.ts'
 import type { Witnesses } from '../../../mesh/pair/witnesses.ts'
-import { knownVoters } from '../../cluster/known-peers.ts'
-import { Mesh, type MeshSources } from '../../cluster/mesh.ts'
+import { type MeshSources, openMesh } from '../../cluster/mesh.ts'
 import { DiskGuard } from '../../cluster/recovery/disk-guard.ts'
 import { RestartRequested } from '../../feature/operations/upgrade/index.ts'
 import { NeighbourWatch } from '../../feature/sites/failover/index.ts'
@@ -45,7 +46,7 @@ export async function start(node: Needs): Promise<Started<Gives>> {
   })
   const neighbourWatch = new NeighbourWatch()
   const { witnesses, arbiterNamed } = createArbiters(node, neighbourWatch, (key) => mesh.nameOf(key))
-  const mesh: Mesh = await Mesh.open({ ...node, diskGuard, arbiterNamed }, failed).catch((error) => {
+  const mesh: Mesh = await openMesh({ ...node, diskGuard, arbiterNamed }, failed).catch((error) => {
     throw refusedAddress(error, '--mesh-listen')
   })
   const { links, consensus } = mesh

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { NodeMesh } from '../../cluster/node-mesh.ts'
+import type { NodeMesh } from '../../../mesh/node/index.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import { NetworkLinks } from '../../network/inter-node/network-links.ts'

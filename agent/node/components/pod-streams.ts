@@ -1,7 +1,7 @@
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { NodeMesh } from '../../../mesh/node/index.ts'
 import { clusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
-import type { NodeMesh } from '../../cluster/node-mesh.ts'
 import { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
@@ -26,7 +26,7 @@ export async function start({
   const podStreams = new NodePodStreams(assignment.nodeName, kubeletConfiguration(assignment, options.worker.limits))
   podStreams.join(
     attribution.tunnels(mesh.tunnels, 'pods'),
-    (name) => mesh.membership?.nodeNamed(name)?.key,
+    (name) => mesh.roster.nodeNamed(name)?.key,
     log.child('streams'),
   )
   return { gives: { podStreams } }

@@ -1,11 +1,12 @@
 import type { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
+import type { Mesh } from '../../../mesh/node/index.ts'
 import { DamagedView } from '../../../mesh/store/replicated/load-state.ts'
 import { adminHandlers, voterReachability } from '../../cluster/admin.ts'
 import { syncKeyringFile } from '../../cluster/certificate/keyring-file.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import { linkKnownPeers, openCluster } from '../../cluster/cluster.ts'
+import { openCluster } from '../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
-import type { Mesh, MeshSources } from '../../cluster/mesh.ts'
+import type { MeshSources } from '../../cluster/mesh.ts'
 import { DamageRepair } from '../../cluster/recovery/damage-repair.ts'
 import { orderReset, resetIfOrdered } from '../../cluster/recovery/log-reset.ts'
 import { resetLogCall } from '../../cluster/recovery/rpc.ts'
@@ -29,23 +30,23 @@ interface Needs extends MeshSources {
 export async function start(node: Needs): Promise<Started<{ cluster: OpenCluster }>> {
   const { mesh, assignment, log, ended } = node
   const sources = { ...node, isOnTrial }
-  if (await resetIfOrdered(sources, () => linkKnownPeers(mesh))) throw new RestartRequested()
+  if (await resetIfOrdered(sources, () => mesh.linkKnownPeers())) throw new RestartRequested()
   const repair = await DamageRepair.open(sources)
   const cluster = await openCluster({
     ...node,
     failed: ({ message }) => ended(new Error(`${message}; correct the problem, then start the node again`)),
     removed: () => ended(new NodeRemovedError()),
+    viewSetAside: () => repair.record(node.directory.view),
+    outvoted() {
+      repair.prepare(new DamagedView('its checksum differs from that of the other nodes')).then(
+        () => ended(new RestartRequested()),
+        ({ message }: Error) => log.error('the store stays stopped', { error: message }),
+      )
+    },
   }).catch(async (error: unknown) => {
     await repair.prepare(error)
     throw new RestartRequested()
   })
-  mesh.checksums.onOutvoted = () => {
-    mesh.checksums.onOutvoted = undefined
-    repair.prepare(new DamagedView('its checksum differs from that of the other nodes')).then(
-      () => ended(new RestartRequested()),
-      ({ message }: Error) => log.error('the store stays stopped', { error: message }),
-    )
-  }
   log.info('in the cluster', {
     cluster: assignment.clusterName,
     node: assignment.nodeName,

@@ -2,7 +2,7 @@ import type { LocalApi } from '../../../api/local/local-api.ts'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import type { Mesh } from '../../cluster/mesh.ts'
+import type { Mesh } from '../../../mesh/node/index.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
 

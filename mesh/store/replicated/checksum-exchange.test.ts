@@ -24,8 +24,8 @@ function compare(checksums: Record<string, number>) {
       leader: () => 'office',
       logger: silentLogger,
       differs: () => stopped.add(self),
+      outvoted: () => repaired.add(self),
     })
-    exchange.onOutvoted = () => repaired.add(self)
     exchange.reached({ position: 648, checksum: checksums[self]! })
   }
   for (const { from, to, message } of queue) receivers.get(`${from}>${to}`)!(message)

@@ -11,6 +11,8 @@ interface ChecksumExchangeOptions {
   logger: Logger
   /** This node's state is another than that of most: it must not go on. */
   differs(reason: string): void
+  /** Called after `differs` if a majority of the compared nodes, and so at least two peers, agree with each other. */
+  outvoted?(): void
   /** Whether the peer's log is known to be another one, so that its checksums say nothing. */
   hasDiverged?(peer: PeerKey): boolean
 }
@@ -29,8 +31,6 @@ const pauseMs = 4 * 60_000
 
 /** Tells peers this node's checkpoints and compares theirs, so that a state that went another way is noticed within minutes. */
 export class ChecksumExchange {
-  /** Called after `differs` if a majority of the compared nodes, and so at least two peers, agree with each other. */
-  onOutvoted: (() => void) | undefined
   readonly #options: ChecksumExchangeOptions
   readonly #channels = new Set<Channel>()
   /** By position, then by peer; the newest positions. */
@@ -104,7 +104,7 @@ export class ChecksumExchange {
     )
     // A tie does not show which side is right, and a repair could then spread the damage.
     const sides = [...Map.groupBy([checksum, ...others.values()], (value) => value).values()]
-    if (sides.some(({ length }) => 2 * length > others.size + 1)) this.onOutvoted?.()
+    if (sides.some(({ length }) => 2 * length > others.size + 1)) this.#options.outvoted?.()
   }
 }
 

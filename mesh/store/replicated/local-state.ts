@@ -22,13 +22,14 @@ const isInLog = 'block NOT IN (SELECT block FROM moved)'
  */
 export class LocalState {
   store: ReplicatedStore | undefined
-  onSetAside: (() => Promise<void>) | undefined
+  readonly #onSetAside: (() => Promise<void>) | undefined
   readonly #viewFile: string
   readonly #logger: Logger
   /** All pages have been looked at: before the store is open nobody writes there but `adopt`. */
   #isSound = false
 
-  constructor(viewFile: string, logger: Logger) {
+  constructor(viewFile: string, logger: Logger, onSetAside?: () => Promise<void>) {
+    this.#onSetAside = onSetAside
     this.#viewFile = viewFile
     this.#logger = logger
   }
@@ -123,7 +124,7 @@ export class LocalState {
       if (existsSync(this.#viewFile + suffix)) await rename(this.#viewFile + suffix, kept + suffix)
     }
     this.#logger.error('the state on this disk is damaged: its file is set aside', { reason, file: kept })
-    await this.onSetAside?.()
+    await this.#onSetAside?.()
   }
 
   #read<Row>(sql: string): Row[] {

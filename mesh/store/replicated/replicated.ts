@@ -39,7 +39,7 @@ import { TransactionHistory } from './transaction-history.ts'
 import { TransactionReader } from './transaction-reader.ts'
 import { Waiters } from './waiters.ts'
 
-interface ReplicatedStoreOptions {
+export interface ReplicatedStoreOptions {
   log: CommittedLog
   /** The view's database file; made from the log when absent, whose affair it is that this can be done (`openMemberLog`). */
   viewFile: string

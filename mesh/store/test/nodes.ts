@@ -1,16 +1,15 @@
 import { join } from 'node:path'
-import { systemClock } from '../../clock/clock.ts'
-import { Consensus } from '../../consensus/consensus.ts'
+import type { Consensus } from '../../consensus/consensus.ts'
 import type { WantedVoters } from '../../consensus/members.ts'
 import type { PeerAddresses } from '../../link/links.ts'
 import { MemoryLinkNetwork } from '../../link/test/memory-links.ts'
 import type { MemberLog } from '../../log/member-log.ts'
 import { silentLogger } from '../../logger/logger.ts'
+import { Replication } from '../../node/replication.ts'
 import { openTunnels } from '../../tunnel/open-tunnels.ts'
-import { LocalState } from '../replicated/local-state.ts'
-import { ReplicatedStore } from '../replicated/replicated.ts'
 
 const nowhere: PeerAddresses = { udp: [], webSocket: [] }
+const seed = new Uint8Array(32).fill(7)
 const ids = ['1', '2', '3', '4', '5', '6']
 const rules = { probationMs: 100, replaceAfterMs: 60_000, presentMs: 300 }
 
@@ -38,47 +37,35 @@ export class TestNodes {
   /** `beforeStore` holds the opening of the store up, as a busy machine does. */
   async start(id: string, beforeStore?: (log: MemberLog) => Promise<void>) {
     const links = this.links.join(id)
-    const state = new LocalState(this.viewFile(id), silentLogger)
-    const consensus = new Consensus({
-      directory: join(this.directory, id),
-      seed: new Uint8Array(32).fill(7),
-      generation: this.generation,
-      secret: new Uint8Array(32).fill(Number(id)),
-      cluster: 'k',
+    const replication = new Replication({
       links,
       tunnels: openTunnels(links, silentLogger),
-      clock: systemClock,
-      logger: silentLogger,
-      tickMs: 20,
-      maxKeptBytes: 20_000,
-      rules,
-      state,
+      files: { operationsLog: join(this.directory, id), view: this.viewFile(id) },
+      identity: { seed, generation: this.generation, secret: new Uint8Array(32).fill(Number(id)), cluster: 'k' },
+      log: silentLogger,
+      policies: { tickMs: 20, maxKeptBytes: 20_000, rules },
     })
+    const { consensus } = replication
     this.opening.set(id, consensus)
     this.links.heal(id)
     links.setPeers(new Map(ids.map((peer) => [peer, nowhere])))
-    const log = await consensus.open(id === '1' && this.isFounding)
-    await beforeStore?.(log)
-    // Whatever is superseded is cleared.
-    const retention = { transientMs: -1000 }
-    const store = await ReplicatedStore.open({
-      log,
-      viewFile: this.viewFile(id),
-      clock: systemClock,
-      logger: silentLogger,
-      retention,
-      opening: (opening) => {
-        state.store = opening
+    const { log, store } = await replication.open(
+      // The tests raise the level themselves. Whatever is superseded is cleared.
+      {
+        createsLog: id === '1' && this.isFounding,
+        newLogLevel: 0,
+        logOpened: beforeStore,
+        retention: { transientMs: -1000 },
       },
-    })
-    consensus.keepVoters({
-      members: () => this.#members.map((id) => ({ id, joinedMs: 0 })),
-      wantedVoters: () => this.wantedVoters,
-      onChange: (changed) => {
-        this.#watchers.add(changed)
-        return () => this.#watchers.delete(changed)
+      {
+        members: () => this.#members.map((id) => ({ id, joinedMs: 0 })),
+        wantedVoters: () => this.wantedVoters,
+        onChange: (changed) => {
+          this.#watchers.add(changed)
+          return () => this.#watchers.delete(changed)
+        },
       },
-    })
+    )
     const node = { consensus, log, store }
     this.nodes.set(id, node)
     return node

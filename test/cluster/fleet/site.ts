@@ -3,23 +3,20 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeAssignment } from '../../../agent/cluster/assignment/node-assignment.ts'
 import { writeFirstEntries } from '../../../agent/cluster/encryption/first-entries.ts'
-import type { MeshOptions } from '../../../agent/cluster/flags.ts'
-import { addressesAt } from '../../../agent/cluster/own-addresses.ts'
-import { PeerSync } from '../../../agent/cluster/peer-sync.ts'
-import { holdsSecret, isNodeHeartbeat, isRenewal } from '../../../agent/cluster/write-kinds.ts'
+import { logPolicies } from '../../../agent/cluster/write-kinds.ts'
 import { type LocalApi, startLocalApi } from '../../../api/local/local-api.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
-import { Consensus } from '../../../mesh/consensus/consensus.ts'
-import { Absence } from '../../../mesh/identity/absence.ts'
+import type { Consensus } from '../../../mesh/consensus/consensus.ts'
+import { createKeyring } from '../../../mesh/identity/keyring.ts'
+import { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
 import type { MemberDiscovery } from '../../../mesh/identity/member.ts'
-import { Membership } from '../../../mesh/identity/membership.ts'
-import type { Links, PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
+import type { Membership } from '../../../mesh/identity/membership.ts'
+import type { PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
 import { openLinks } from '../../../mesh/link/open-links.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
-import { classIn } from '../../../mesh/store/operation.ts'
-import { ChecksumExchange } from '../../../mesh/store/replicated/checksum-exchange.ts'
-import { LocalState } from '../../../mesh/store/replicated/local-state.ts'
-import { ReplicatedStore } from '../../../mesh/store/replicated/replicated.ts'
+import { addressesAt } from '../../../mesh/node/addresses.ts'
+import { Guests } from '../../../mesh/node/guests.ts'
+import { meshFilesAt, openReplica, Replication } from '../../../mesh/node/index.ts'
 import { openTunnels } from '../../../mesh/tunnel/open-tunnels.ts'
 import { port, Uplink } from './uplink.ts'
 
@@ -34,7 +31,9 @@ export interface World {
 export const ranges = { clusterCidr: '10.64.0.0/14', serviceCidr: '10.43.0.0/16', nodeCidr: '10.44.0.0/16' }
 const identity = { cluster: 'c'.repeat(64), seed: new Uint8Array(32).fill(7), generation: 1 }
 
-/** A site with one full peer, put together as in agent/cluster/mesh.ts and cluster.ts. Number 0 creates the cluster. */
+const keyring = await createKeyring('fleet', Date.now())
+
+/** A site with one full peer, over a simulated network. Number 0 creates the cluster. */
 export class Site {
   cpuMs = 0
   readonly name: string
@@ -70,7 +69,7 @@ export class Site {
     const { clock } = this.#world
     const log = this.#world.log.child(this.name)
     const directory = join(this.#world.directory, this.name)
-    mkdirSync(directory)
+    mkdirSync(join(directory, 'view'), { recursive: true })
     const links = await openLinks({
       self: this.uplink.key,
       transports: [this.uplink],
@@ -79,81 +78,44 @@ export class Site {
       log,
       isLocalAddress: () => false,
     })
-    const store = await this.#openStore(links, peers, directory, log)
-    const { consensus } = this
-    const common = { store, peer: this.name, clock: consensus.clock, log }
-    const membership = await Membership.open(common)
-    this.membership = membership
-    consensus.keepVoters({
-      members: () => membership.admitted.map(({ key, joinedMs }) => ({ id: key, joinedMs })),
-      onChange: (changed) => membership.onChange(changed),
+    const replication = new Replication({
+      links,
+      tunnels: openTunnels(links, log),
+      files: meshFilesAt(directory),
+      identity: { ...identity, secret: randomBytes(32) },
+      clock,
+      log,
+      policies: logPolicies,
+      failed: ({ message }) => {
+        throw new Error(`${this.name} has failed: ${message}`)
+      },
     })
-    new PeerSync({
-      mesh: {
+    this.consensus = replication.consensus
+    const { store, membership } = await openReplica(replication, {
+      name: this.name,
+      isFounder: this.number === 0,
+      nodeKey: { format: 1, seed: randomBytes(32).toString('hex') },
+      liveKeyring: new LiveKeyring(keyring),
+      network: {
         links,
-        consensus,
+        guests: new Guests(),
         remembered: { peers, rendezvous: [] },
         finding: this.finding,
-        isInside: () => false,
+        addresses: this.addresses,
+        rendezvous: [],
         setPeers: (all) => links.setPeers(all),
         onChange: () => () => {},
-        swarm: { rendezvous: [] },
-        direct: { mapped: undefined },
       },
-      membership,
-      options: { listen: { host: this.uplink.host, port }, advertise: [], rendezvous: [] } as unknown as MeshOptions,
-      file: join(directory, 'peers.json'),
+      peersFile: join(directory, 'peers.json'),
       log,
-      removed() {},
+      firstEntries: ({ store, log }) =>
+        writeFirstEntries(store, log, { ...ranges, nodeName: this.name } as NodeAssignment, true),
     })
-    new Absence({ ...common, membership, links, reached: () => consensus.tree.reached, leads: () => this.leads })
-    this.api = await startLocalApi(common)
+    this.membership = membership
+    this.api = await startLocalApi({ store, peer: this.name, clock: this.consensus.clock, log })
   }
 
   get leads(): boolean {
     return this.consensus?.leadership.role === 'leader'
-  }
-
-  async #openStore(links: Links, peers: Map<PeerKey, PeerAddresses>, directory: string, logger: Logger) {
-    const viewFile = join(directory, 'view.sqlite')
-    const state = new LocalState(viewFile, logger)
-    const failed = (reason: unknown): never => {
-      throw new Error(`${this.name} has failed: ${reason}`)
-    }
-    const leader = () => consensus.leadership.leader
-    const checksums = new ChecksumExchange({ ...identity, links, leader, logger, differs: failed })
-    const consensus: Consensus = new Consensus({
-      ...identity,
-      state,
-      secret: randomBytes(32),
-      directory: join(directory, 'log'),
-      links,
-      tunnels: openTunnels(links, logger),
-      clock: this.#world.clock,
-      logger,
-      mayWait: isNodeHeartbeat,
-      mayDelay: isRenewal,
-      batchClassOf: classIn,
-      isSecret: holdsSecret,
-      failed,
-    })
-    this.consensus = consensus
-    if (peers.size > 0) consensus.tree.planner.begin([...peers.keys()])
-    links.setPeers(peers)
-    const log = await consensus.open(this.number === 0)
-    const store = await ReplicatedStore.open({
-      log,
-      viewFile,
-      clock: consensus.clock,
-      logger,
-      opening: (opening) => {
-        state.store = opening
-      },
-      checkpointReached: (checkpoint) => checksums.reached(checkpoint),
-      failed,
-    })
-    if (this.number === 0)
-      await writeFirstEntries(store, log, { ...ranges, nodeName: this.name } as NodeAssignment, true)
-    return store
   }
 }

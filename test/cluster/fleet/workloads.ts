@@ -33,7 +33,7 @@ export async function startControllers(
     log,
     clusterCaPem: 'PEM',
     featureControllers: [],
-    heard: () => heardNodes({ consensus, membership, edgesAlive: () => new Map() }),
+    heard: () => heardNodes({ consensus, roster: membership, edgesAlive: () => new Map() }),
     liveness: {
       writer: new LivenessWriter(api.registry, term),
       isSupported: () => membership.isQuiet,

@@ -3,12 +3,12 @@
  * Arguments: the edge node's data directory, and the peer's `LinkServices` as JSON. It prints what was served.
  */
 import { keyPair } from 'hypercore-crypto'
-import { readKnownPeers } from '../../../agent/cluster/known-peers.ts'
 import type { LinkServices } from '../../../agent/feature/sites/edge/protocol/rpc.ts'
 import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { openNodeKey } from '../../../mesh/identity/node-key.ts'
 import { Recorder, startNode } from '../../../mesh/link/test/node.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
+import { readKnownPeers } from '../../../mesh/node/known-peers.ts'
 import { openTunnels } from '../../../mesh/tunnel/open-tunnels.ts'
 
 const directory = dataDirectoryAt(process.argv[2]!)

@@ -5,7 +5,7 @@ test('the time of a full peer is looked up alone, and the edge nodes are listed 
   let listings = 0
   const roles: Record<string, string> = { office: 'peer', till: 'edge' }
   const heard = heardNodes({
-    membership: {
+    roster: {
       nodeNamed: (name) => (name in roles ? { key: `${name} key`, role: roles[name]! } : undefined),
     },
     consensus: { aliveMs: (key) => (key === 'office key' ? 1 : undefined) },

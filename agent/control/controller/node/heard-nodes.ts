@@ -2,7 +2,7 @@ import type { HeardNodes } from '../../controller-runtime/context.ts'
 
 /** What the mesh knows, by the nodes' keys. */
 interface Sources {
-  membership: { nodeNamed(name: string): { key: string; role: string } | undefined } | undefined
+  roster: { nodeNamed(name: string): { key: string; role: string } | undefined }
   consensus: { aliveMs(key: string): number | undefined }
   edgesAlive(): ReadonlyMap<string, number>
 }
@@ -12,7 +12,7 @@ export function heardNodes(mesh: Sources): HeardNodes {
   let edges: ReadonlyMap<string, number> | undefined
   return {
     get(name) {
-      const node = mesh.membership?.nodeNamed(name)
+      const node = mesh.roster.nodeNamed(name)
       if (node?.role !== 'edge') return node && mesh.consensus.aliveMs(node.key)
       edges ??= mesh.edgesAlive()
       return edges.get(node.key)

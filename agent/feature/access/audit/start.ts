@@ -1,6 +1,6 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -29,7 +29,7 @@ export async function start({
   const auditFiles = new AuditFiles(directory.audit, options.auditLimits, log.child('audit'))
   const { tunnels } = mesh
   serveEvents(tunnels, auditFiles)
-  const cluster = { tunnels, nodeName: assignment.nodeName, members: () => mesh.membership?.members ?? [] }
+  const cluster = { tunnels, nodeName: assignment.nodeName, members: () => mesh.roster.members }
   return {
     gives: { auditFiles },
     stop: () => auditFiles.stop(),

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import {
@@ -9,7 +10,6 @@ import {
   readRecord,
   settingsKey,
 } from '../../../cluster/encryption/records.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'

@@ -1,5 +1,5 @@
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { type ClusterVolumes, serveClusterVolumes } from './cluster-volumes.ts'
@@ -17,12 +17,12 @@ export async function start({
   assignment: { nodeName },
   running,
 }: Needs): Promise<Started<{ clusterVolumes: ClusterVolumes; holderReports: HolderRoutes }>> {
-  const members = () => mesh.membership?.members ?? []
-  const edges = () => mesh.membership?.edges ?? []
+  const members = () => mesh.roster.members
+  const edges = () => mesh.roster.nodes.filter(({ role }) => role === 'edge')
   const clusterVolumes = serveClusterVolumes({ nodeName, tunnels: mesh.tunnels, members, edges, admin: running.admin })
   const list = (node: string | undefined) => {
     if (node === undefined) return clusterVolumes.list()
-    if (mesh.membership?.nodeNamed(node)) return clusterVolumes.list([node])
+    if (mesh.roster.nodeNamed(node)) return clusterVolumes.list([node])
     throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
   }
   return {

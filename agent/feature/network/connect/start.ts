@@ -14,21 +14,23 @@ export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('connect')
   const profiles = await Profiles.open(cluster.store, assignment.nodeName, log)
   let service: ConnectService | undefined
-  mesh.userGuests = {
+  let isStopped = false
+  const stopServing = mesh.guests.serve({
     isAllowed: (key) => [profiles.byKey, profiles.byRelayKey].some((map) => map.has(key.toString('hex'))),
     async accept(stream, host) {
       const { startService } = await import('./server/service.ts')
-      if (mesh.userGuests === undefined) return closeQuietly(stream)
+      if (isStopped) return closeQuietly(stream)
       service ??= startService({ ...node, log }, profiles)
       await service.accept(stream, host)
     },
-  }
+  })
   const ownSessions = async () => service?.sessions.summaries() ?? []
   const report = async () => (await import('./server/report.ts')).clusterReport(node, profiles, ownSessions)
   sessionsCall.serve(mesh.tunnels, ownSessions)
   return {
     async stop() {
-      mesh.userGuests = undefined
+      isStopped = true
+      stopServing()
       await service?.stop()
       await profiles.stop()
     },

@@ -1,7 +1,7 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import { createCa, issueCertificate } from '../../../../mesh/identity/certificate.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'

@@ -1,8 +1,8 @@
 /** What full peers and edge nodes both do: check their host, and adopt the ranges that the cluster has gained. */
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import { type NodeAssignment, writeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { ClusterView } from '../../../cluster/cluster.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'

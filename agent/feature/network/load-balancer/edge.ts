@@ -1,7 +1,7 @@
 import { EventRecorder } from '../../../../api/client/event/event-recorder.ts'
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 import { packedNft } from '../../../network/nftables/nft-program.ts'

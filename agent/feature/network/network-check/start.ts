@@ -1,6 +1,6 @@
 import { systemClock } from '../../../../mesh/clock/clock.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import { dhtOf } from '../../../../mesh/swarm/dht-choice.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
 import { probeGateway } from '../port-mapping/index.ts'

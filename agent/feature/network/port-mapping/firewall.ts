@@ -1,4 +1,4 @@
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { NetworkAccess } from '../../../network/network-access.ts'
 

@@ -6,8 +6,9 @@ import type { KubernetesObject } from '../../../../api/object/object.ts'
 import { ingresses } from '../../../../api/schema/generated/resources.ts'
 import { pinnedKeySet } from '../../../../mesh/identity/keys/key-sets.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
+import type { Membership } from '../../../../mesh/identity/membership.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
@@ -24,6 +25,7 @@ interface Needs extends ComponentSources {
   options: ComponentSources['options'] & ValueOf<typeof publishFlags>
   liveKeyring: LiveKeyring
   mesh: Mesh
+  cluster: { membership: Membership }
   localApi: LocalApi
   networkAccess: NetworkAccess
 }
@@ -104,12 +106,12 @@ export async function start(node: Needs): Promise<Started> {
 }
 
 /** The rendezvous servers of any node, except public members, which announce a tunnel server by annotation instead. */
-function rendezvousOf({ options, mesh: { membership, remembered } }: Needs): string[] {
-  const keys = membership?.members.map(({ key }) => key) ?? []
+function rendezvousOf({ options, mesh: { remembered }, cluster: { membership } }: Needs): string[] {
+  const keys = membership.members.map(({ key }) => key)
   const ofMembers = new Set(
-    keys.flatMap((key) => [membership?.finding(key)?.publicAddress, ...membership!.addresses(key).udp]),
+    keys.flatMap((key) => [membership.finding(key)?.publicAddress, ...membership.addresses(key).udp]),
   )
-  const ofOthers = keys.flatMap((key) => membership?.finding(key)?.rendezvous ?? [])
+  const ofOthers = keys.flatMap((key) => membership.finding(key)?.rendezvous ?? [])
   return [...new Set([...options.mesh.rendezvous, ...remembered.rendezvous, ...ofOthers])].filter(
     (place) => !ofMembers.has(place),
   )

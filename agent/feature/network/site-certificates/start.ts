@@ -2,9 +2,9 @@ import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { pinnedKeySet } from '../../../../mesh/identity/keys/key-sets.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import { clusterAddresses } from '../../../cluster/assignment/cluster-addresses.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
@@ -33,7 +33,7 @@ interface Needs {
 export async function start({ liveKeyring, assignment, mesh, localApi, ...node }: Needs): Promise<Started> {
   const log = node.log.child('certificates')
   const client = localApi.client('system:skein:certificates')
-  const members = () => mesh.membership?.members ?? []
+  const members = () => mesh.roster.members
   const nodeNames = () => members().map(({ name }) => name)
   const linkedAddresses = () =>
     linkedMembers({ links: mesh.links, members }).map(({ number }) => clusterAddresses(assignment, number).node)

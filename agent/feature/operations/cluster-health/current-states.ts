@@ -1,6 +1,6 @@
 import type { ClusterStates } from '../../../../api/object/health/server-state.ts'
 import { within } from '../../../../mesh/clock/deadline.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import { nodeSilent } from '../../../cluster/warnings.ts'
 import { PeerCall } from '../../../framework/peer-rpc.ts'
 import { warningIdOf } from '../../../framework/warning.ts'
@@ -32,7 +32,7 @@ export async function currentStates(
   const unanswered = new Set<string>()
   const ask = async ({ name }: NodeFact): Promise<Sighting[]> => {
     try {
-      const response = sightingsCall.ask(mesh.tunnels, mesh.membership!.nodeNamed(name)!.key, {})
+      const response = sightingsCall.ask(mesh.tunnels, mesh.roster.nodeNamed(name)!.key, {})
       return await within(timeoutMs, response, () => new Error('no response'))
     } catch {
       // Release 0.4.0 refuses the call, but its link is open afterwards.

@@ -1,7 +1,7 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'

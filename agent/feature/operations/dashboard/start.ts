@@ -5,8 +5,8 @@ import type { RoleBinding } from '../../../../api/schema/generated/types/rbac-v1
 import type { Gateway } from '../../../../api/server/gateway.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
@@ -55,7 +55,7 @@ export async function start({
     tunnels: mesh.tunnels,
     clock: mesh.consensus.clock,
     log: log.child('page'),
-    members: () => mesh.membership?.members ?? [],
+    members: () => mesh.roster.members,
     ownReport: () => ownReport(running),
   }
   reportStream.serve(mesh.tunnels, ({ isSlow }) => reportsAndHeartbeats(sources.ownReport, isSlow))

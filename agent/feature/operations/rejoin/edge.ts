@@ -4,7 +4,7 @@ import type { EdgeMesh } from '../../sites/edge/index.ts'
 import { assertTokenApplies, type ReturningNeeds, ReturningNode } from './returning-node.ts'
 
 export async function start(node: ReturningNeeds & { mesh: EdgeMesh }): Promise<Started> {
-  const { membership: roster, uplink } = node.mesh
+  const { roster, uplink } = node.mesh
   const describe = async (): Promise<OwnCluster> => ({
     clusterKey: roster.clusterKey,
     recoveryPublicKey: roster.current.recoveryPublicKey,

@@ -6,15 +6,17 @@ import { rejoinKeyPair } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type OwnCluster, requestRejoin } from '../../../../mesh/identity/rejoin/rejoin.ts'
 import { type JoinToken, parseToken, TokenError } from '../../../../mesh/identity/token.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import { reachableAt } from '../../../../mesh/node/addresses.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
+import { writeJoinedDht } from '../../../../mesh/node/known-peers.ts'
 import { dhtOf, parseDht } from '../../../../mesh/swarm/dht-choice.ts'
 import { hostOf, isGlobal } from '../../../../mesh/swarm/endpoint.ts'
 import { joinTopic, rejoinTopic, SwarmJoinDialler } from '../../../../mesh/swarm/join-dialler.ts'
 import { WebSocketJoinDialler } from '../../../../mesh/websocket/join-dialler.ts'
 import type { ClusterSettings, NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
+import type { ClusterView } from '../../../cluster/cluster.ts'
 import type { MemberOptions } from '../../../cluster/flags.ts'
-import { writeJoinedDht } from '../../../cluster/known-peers.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
-import { hostAddresses, reachableAt } from '../../../cluster/own-addresses.ts'
+import { hostAddresses } from '../../../cluster/own-addresses.ts'
 import { type EmptyState, prepareEmptyState } from '../../../cluster/recovery/next-state.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
@@ -30,6 +32,7 @@ export interface ReturningNeeds {
   assignment: NodeAssignment
   nodeKey: NodeKey
   mesh: NodeMesh
+  cluster: ClusterView
   log: Logger
   signal: AbortSignal
   ended(error: Error): void
@@ -101,7 +104,7 @@ export class ReturningNode {
       return
     }
     const nowMs = performance.now()
-    const turnMs = Math.min(this.#node.mesh.membership!.nodes.length * pausePerNodeMs, maxPauseMs.awaited)
+    const turnMs = Math.min(this.#node.mesh.roster.nodes.length * pausePerNodeMs, maxPauseMs.awaited)
     if (this.#sinceMs === undefined) [this.#sinceMs, this.#nextSearchMs] = [nowMs, nowMs + (1 - Math.random()) * turnMs]
     if (nowMs < this.#nextSearchMs || this.#isJoiningWithToken || this.#moving) return
     const outcome = await this.#search().catch(({ message }: Error) => {
@@ -116,8 +119,8 @@ export class ReturningNode {
   async #search() {
     const { mesh, nodeKey } = this.#node
     const { clusterKey } = await this.#role.describe()
-    const members = mesh.membership!.members.filter(({ key }) => key !== mesh.links.self)
-    const addresses = members.flatMap(({ key }) => mesh.membership!.addresses(key).udp)
+    const members = mesh.roster.members.filter(({ key }) => key !== mesh.links.self)
+    const addresses = members.flatMap(({ key }) => this.#node.cluster.membership.addresses(key).udp)
     const endpoints = { members: addresses.filter((endpoint) => !mesh.isInside(hostOf(endpoint))), rendezvous: [] }
     const keys = rejoinKeyPair(clusterKey, mesh.links.self)
     // A restored node at the address of a former public node is a rendezvous again.

@@ -7,10 +7,10 @@ import { keySets, lockoutCount } from '../../../../mesh/identity/keys/key-sets.t
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import { lineageOf } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { missingKeysReason, type OwnCluster } from '../../../../mesh/identity/rejoin/rejoin.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import { rejoinTopic } from '../../../../mesh/swarm/join-dialler.ts'
 import { assertWritable } from '../../../cluster/admin.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { keptSnapshot, prepareEmptyState } from '../../../cluster/recovery/next-state.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -63,7 +63,7 @@ export async function start(node: Needs): Promise<Started> {
 /** Under the join topic, each node of a cluster that has lost its quorum would find and dial all the others. */
 function announceWhileAwaiting({ mesh, cluster, liveKeyring }: Needs): () => void {
   const topic = rejoinTopic(clusterKeyPair(liveKeyring.current).publicKey.toString('hex'))
-  const announce = () => mesh.swarm.setExtraTopics(mesh.rejoins?.isAwaiting ? [topic] : [])
+  const announce = () => mesh.swarm.setExtraTopics(cluster.rejoins.isAwaiting ? [topic] : [])
   announce()
   return cluster.membership.onChange(announce)
 }

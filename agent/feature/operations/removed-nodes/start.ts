@@ -2,10 +2,10 @@ import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts
 import type { NodeDirectory } from '../../../../mesh/identity/membership.ts'
 import { noticeKeyOf, type RemovalNotice, verifyNotice } from '../../../../mesh/identity/removal/notice.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import { type NodeAssignment, writeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import { NodeRemovedError } from '../../../cluster/leave.ts'
-import type { NodeMesh } from '../../../cluster/node-mesh.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { EdgeMesh } from '../../sites/edge/index.ts'
@@ -32,7 +32,7 @@ export function start(node: Needs & { cluster: OpenCluster; liveKeyring: LiveKey
 }
 
 export function startOnEdge(node: Needs & { mesh: EdgeMesh }): Promise<Started> {
-  const roster = node.mesh.membership
+  const roster = node.mesh.roster
   return exchangeNotices(node, roster, () => roster.current.removals)
 }
 

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { RunningFeatures } from '../../../framework/lifecycle/running-features.ts'

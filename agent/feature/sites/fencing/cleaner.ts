@@ -1,6 +1,6 @@
 import type { LocalApi } from '../../../../api/local/local-api.ts'
+import type { Membership } from '../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { PodGates } from '../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../framework/state/site-logs.ts'
@@ -13,7 +13,7 @@ import type { FencingLog } from './protocol/records.ts'
 export interface CleanerNeeds {
   localApi: Pick<LocalApi, 'registry' | 'client'>
   log: Logger
-  mesh: Pick<Mesh, 'membership'>
+  cluster: { membership: Pick<Membership, 'nodeNamed' | 'awaitedNamed'> }
   siteLogs: SiteLogs
   podGates: PodGates
 }
@@ -26,10 +26,8 @@ export function createCleaner(
 ): { cleaner: Reconciler; cleanupFailure: SiteStepFailure } {
   const { siteLogs, podGates } = node
   const { registry } = node.localApi
-  const isMember = (name: string): boolean => {
-    const { membership } = node.mesh
-    return !membership || Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
-  }
+  const { membership } = node.cluster
+  const isMember = (name: string): boolean => Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
   const cleanupFailure = new SiteStepFailure('clean up after fencing', siteLogs)
   const releaser = new VolumeReleaser(node.localApi, node.log.child('fencing'))
   const cleaner: Reconciler = new Reconciler({

@@ -28,7 +28,7 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
     const endBootWait = mock()
     const { runnables } = await start({
       neighbours: { endBootWait },
-      cluster: { levels: { has: () => false } },
+      cluster: { levels: { has: () => false }, membership: {} },
       options: { worker: { cgroupRoot: '/lab' } },
       assignment: { nodeName: 'a' },
       directory: { worker: '/nonexistent' },
@@ -66,11 +66,10 @@ async function startOn(records: object, banned: object[] = []) {
   const neighbours = { status: [], silenceOf: (): unknown => undefined }
   const started = await start({
     neighbours,
-    cluster: { levels: { has: () => false } },
+    cluster: { levels: { has: () => false }, membership: { nodeNamed: (name: string) => members.has(name) } },
     options: { worker: { cgroupRoot: '/lab' } },
     assignment: { nodeName: 'a' },
     localApi: { registry: { view: () => ({ get, list: () => [] }), refresh } },
-    mesh: { membership: { nodeNamed: (name: string) => members.has(name) } },
     siteLogs,
     podGates,
     log: silentLogger,
@@ -177,6 +176,7 @@ test.each([0, 300, 700, 1400])('a guard that hangs after %d ms is replaced as so
       {
         neighbours: { status: [], suspect() {} },
         assignment: { nodeName: 'a' },
+        cluster: {},
         localApi: { registry: { view: () => ({ get() {} }) } },
         siteLogs: new MemorySiteLogs('shop', 'a'),
         podGates: new PodGates(),

@@ -38,6 +38,7 @@ import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
 
 interface Needs extends MachineNeeds, PathNeeds, CleanerNeeds {
+  cluster: PathNeeds['cluster'] & CleanerNeeds['cluster']
   neighbours: NeighbourMonitor
 }
 

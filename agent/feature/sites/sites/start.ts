@@ -1,10 +1,11 @@
 import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
+import type { Membership } from '../../../../mesh/identity/membership.ts'
 import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { LevelGate } from '../../../cluster/level-gate.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle, type RequestOf } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
@@ -29,7 +30,7 @@ import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
   mesh: Mesh
-  cluster: { levels: LevelGate }
+  cluster: { levels: LevelGate; membership: Membership }
   declared: DeclaredState
   localApi: LocalApi
   running: RunningNode
@@ -50,7 +51,7 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
   const client = localApi.client('system:skein:sites')
   const settings = new SiteSettings(node.declared.siteReferences, localApi.registry.view())
   const { consensus } = mesh
-  const membership = mesh.membership!
+  const { membership } = node.cluster
   const voters = (): string[] => consensus.status.configuration.voters.map((key) => mesh.nameOf(key) ?? key)
   // The planner places this node anew after each change of the members or the voters.
   const onChange = (changed: () => void) => consensus.tree.planner.onChange(changed)

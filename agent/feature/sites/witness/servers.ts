@@ -2,11 +2,11 @@
 
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../mesh/node/index.ts'
 import { WitnessClient } from '../../../../mesh/pair/witness-client.ts'
 import type { Witnesses } from '../../../../mesh/pair/witnesses.ts'
 import { formatEndpoint } from '../../../../mesh/swarm/endpoint.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
-import type { Mesh } from '../../../cluster/mesh.ts'
 import { hostAddresses } from '../../../cluster/own-addresses.ts'
 import { siteOfNode } from '../site-log/index.ts'
 import type { Probe, ProbeRequest } from './peer-rpc.ts'

@@ -27,7 +27,7 @@ export async function startHolder(context: LockContext) {
   const stores = [neighbourShares.held, clusterShares]
   const owners = () => stores.flatMap(({ all }) => all.map(({ owner }) => owner))
   const holder = new ClusterHolder(clusterShares, (owner) => mesh.nameOf(owner), systemClock, log)
-  mesh.lockedGuests = holder
+  const stopServing = mesh.guests.serve(holder)
   const pruner = new Reconciler({
     async reconcile() {
       for (const owner of owners().filter((key) => departures.isRemoved(key)))
@@ -78,6 +78,7 @@ export async function startHolder(context: LockContext) {
       gauge('skein_lock_held_shares', 'Unlock shares that this node holds for other nodes.', owners().length),
     ],
     async stop() {
+      stopServing()
       unsubscribe()
       await pruner.stop()
     },

@@ -29,7 +29,7 @@ import { watchRecoveryKey } from './recovery-key.ts'
 export async function start(needs: Needs): Promise<Started> {
   const { mesh, siteClient } = needs
   const root = realpathSync(needs.directory.root)
-  const members = mesh.membership!
+  const members = needs.cluster.membership
   const departures = new Departures((key) => members.node(key) !== undefined, mesh.links.self, systemClock)
   const context: LockContext = { ...needs, root, members, departures, log: needs.log.child('lock') }
   const load = async () => new (await import('./owner.ts')).Owner(context).start()

@@ -8,10 +8,9 @@ const returningMs = 24 * 3600_000
  * became holders later. While one is awaited, those that have returned are left out, because asking them could not end the wait.
  */
 export function possibleHolders(
-  membership: Pick<Membership, 'awaited' | 'former' | 'members'> | undefined,
+  { awaited, former, members }: Pick<Membership, 'awaited' | 'former' | 'members'>,
   nowMs: number,
 ): string[] {
-  const { awaited = [], former = [], members = [] } = membership ?? {}
   const absent = awaited.filter(({ role }) => role !== 'edge')
   const returned = members.filter(
     ({ name, joinedMs }) => nowMs - joinedMs < returningMs && former.some(({ member }) => member.name === name),

@@ -1,9 +1,10 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import type { Keyring } from '../../../../../mesh/identity/keyring.ts'
+import type { Membership } from '../../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import type { LevelGate } from '../../../../cluster/level-gate.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
@@ -21,7 +22,7 @@ export interface HolderNeeds {
   assignment: NodeAssignment
   keyring: Keyring
   mesh: Mesh
-  cluster: { levels: Pick<LevelGate, 'has'> }
+  cluster: { levels: Pick<LevelGate, 'has'>; membership: Membership }
   attribution: TrafficAttribution
   localApi: LocalApi
   siteLogs: SiteLogs

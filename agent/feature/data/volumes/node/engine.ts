@@ -63,7 +63,8 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   // A recovery changes only the generation. A second restore of the same snapshot changes only the node's key.
   const timeline = `${node.keyring.operations.generation}/${mesh.links.self}`
   const logId = `${timeline}/${await logIdOf(node.directory.operationsLog)}`
-  const isKnown = (name: string) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name))
+  const { membership } = node.cluster
+  const isKnown = (name: string) => Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
   const own = new NodeHolders(
     {
       ...shared,
@@ -80,11 +81,11 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       suspension: users.shutdown,
       freeBytes: () => volumeSupportOf((nodeOf(nodeName) ?? {}) as Node).freeBytes,
       isShuttingDown: (): boolean => shutdown.isShuttingDown,
-      possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+      possibleHolders: () => possibleHolders(membership, mesh.consensus.clock.nowMs()),
     },
     volume,
   )
-  const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] }
+  const peers = { links: mesh.links, tunnels: mesh.tunnels, members: () => mesh.roster.members }
   const storageNetwork = startStorageNetwork(node, peers, nodeOf)
   const context: HolderContext = {
     ...shared,

@@ -4,8 +4,9 @@ import type { JsonSchema } from '../../../../../api/schema/validation/structural
 import type { VirtualResource } from '../../../../../api/server/verb/virtual.ts'
 import { virtualKind } from '../../../../../api/server/verb/virtual-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import type { Membership } from '../../../../../mesh/identity/membership.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
 import { nodeDetailsCall } from '../../../../cluster/rpc.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
@@ -33,6 +34,7 @@ import { holderNodes, type Sources } from './sources.ts'
 interface Needs extends Pick<Sources, 'holders' | 'clusterVolumes'> {
   assignment: NodeAssignment
   mesh: Mesh
+  cluster: { membership: Membership }
   localApi: LocalApi
   running: RunningNode
   siteClient: ClientFactory
@@ -100,11 +102,12 @@ function sourcesOf({
   localApi,
   running,
   holders,
+  cluster,
   clusterVolumes,
   siteClient,
   siteLogs,
 }: Needs): Required<Sources> {
-  const members = () => mesh.membership?.members ?? []
+  const members = () => mesh.roster.members
   const usage = new FolderUsage()
   const ownUsage = async () => {
     const { folders = [] } = (await running.admin.call(listVolumesCall)) ?? {}
@@ -120,8 +123,8 @@ function sourcesOf({
     siteLogs,
     nodeNames: () => members().map(({ name }) => name),
     nodeDetails: () => running.admin.call(nodeDetailsCall),
-    isEdge: (node) => mesh.membership?.nodeNamed(node)?.role === 'edge',
-    possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+    isEdge: (node) => mesh.roster.nodeNamed(node)?.role === 'edge',
+    possibleHolders: () => possibleHolders(cluster.membership, mesh.consensus.clock.nowMs()),
     async folderUsage(node) {
       if (node === nodeName) return ownUsage()
       const member = members().find(({ name }) => name === node)

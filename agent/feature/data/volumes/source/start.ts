@@ -1,5 +1,6 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { Membership } from '../../../../../mesh/identity/membership.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, handle } from '../../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
@@ -20,7 +21,7 @@ interface Needs {
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Mesh
-  cluster: Pick<SourceContext, 'levels'>
+  cluster: Pick<SourceContext, 'levels'> & { membership: Membership }
   localApi: LocalApi
   siteLogs: SiteLogs
   running: RunningNode
@@ -47,9 +48,9 @@ export async function start({
     storage: directory.volumes,
     client: withSiteVolumes(localApi.client('system:skein:volume-sources'), siteLogs),
     levels: cluster.levels,
-    peers: { tunnels: mesh.tunnels, members: () => mesh.membership?.members ?? [] },
-    isKnown: (name) => Boolean(mesh.membership?.nodeNamed(name) ?? mesh.membership?.awaitedNamed(name)),
-    possibleHolders: () => possibleHolders(mesh.membership, mesh.consensus.clock.nowMs()),
+    peers: { tunnels: mesh.tunnels, members: () => mesh.roster.members },
+    isKnown: (name) => Boolean(cluster.membership.nodeNamed(name) ?? cluster.membership.awaitedNamed(name)),
+    possibleHolders: () => possibleHolders(cluster.membership, mesh.consensus.clock.nowMs()),
     holders: holderReports,
     clusterVolumes,
     fills: new Fills((volume) => running.admin.call(trashConvertedCall, { volume })),

@@ -1,7 +1,7 @@
 import { servicecidrs } from '../../../../../api/schema/generated/resources.ts'
 import type { ServiceCIDR } from '../../../../../api/schema/generated/types/networking-v1.ts'
 import { underlayOnly } from '../../../../../mesh/link/underlay-addresses.ts'
-import { maxRendezvous } from '../../../../cluster/known-peers.ts'
+import { maxRendezvous } from '../../../../../mesh/node/known-peers.ts'
 import type { ClusterNetwork, Directory } from '../protocol/messages.ts'
 import type { Needs } from './needs.ts'
 

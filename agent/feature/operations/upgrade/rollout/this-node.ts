@@ -1,7 +1,7 @@
 import type { createInformer } from '../../../../../api/client/reflector.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import type { NodeMesh } from '../../../../../mesh/node/index.ts'
 import type { ClusterView } from '../../../../cluster/cluster.ts'
-import type { NodeMesh } from '../../../../cluster/node-mesh.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { release } from '../../../../framework/release.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'

@@ -1,9 +1,11 @@
 import { systemClock } from '../../../../../mesh/clock/clock.ts'
 import { ClusterClock } from '../../../../../mesh/clock/cluster-clock.ts'
 import { keyManagementLevel } from '../../../../../mesh/log/codec/feature-level.ts'
+import { LeadershipFeed } from '../../../../../mesh/node/leadership-feed.ts'
+import { NodeMesh } from '../../../../../mesh/node/node-mesh.ts'
+import { openTransports, type Transports } from '../../../../../mesh/node/transports.ts'
 import { dhtOf } from '../../../../../mesh/swarm/dht-choice.ts'
-import { NodeMesh, openTransports, type TransportSources, type Transports } from '../../../../cluster/node-mesh.ts'
-import { hostAddresses, reachableAt } from '../../../../cluster/own-addresses.ts'
+import { type TransportSources, transportOptions } from '../../../../cluster/transport-options.ts'
 import { maxListLength } from '../protocol/messages.ts'
 import type { StoredRoster } from './stored-roster.ts'
 import { Uplink } from './uplink.ts'
@@ -15,18 +17,19 @@ export interface EdgeMeshSources extends TransportSources {
 /** An edge node's connections. It takes no part in consensus and admits no joining nodes. */
 export class EdgeMesh extends NodeMesh {
   readonly clock = new ClusterClock(systemClock)
-  readonly membership: StoredRoster
+  readonly roster: StoredRoster
+  readonly leadership = new LeadershipFeed()
   readonly uplink: Uplink
   /** The codes of this node's warnings, which its uplink shows. */
   warningCodes: string[] = []
 
   private constructor(sources: EdgeMeshSources, opened: Transports) {
     const { roster } = sources
-    super(sources, opened, Buffer.from(roster.clusterKey, 'hex'))
-    this.membership = roster
+    super(opened, Buffer.from(roster.clusterKey, 'hex'))
+    this.roster = roster
     const locate = () => ({
       ...this.finding,
-      endpoints: reachableAt(this.meshOptions, hostAddresses(this.isInside)).udp,
+      endpoints: this.addresses.udp,
     })
     let place = locate()
     this.uplink = new Uplink({
@@ -53,7 +56,7 @@ export class EdgeMesh extends NodeMesh {
   }
 
   static async open(sources: EdgeMeshSources): Promise<EdgeMesh> {
-    const mesh = new EdgeMesh(sources, await openTransports(sources))
+    const mesh = new EdgeMesh(sources, await openTransports(transportOptions(sources)))
     await mesh.startDiscovery()
     return mesh
   }

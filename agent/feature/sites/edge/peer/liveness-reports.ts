@@ -1,6 +1,6 @@
 import type { PeerKey } from '../../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { aliveEdgesCall, silenceMs } from '../protocol/messages.ts'
 import { EdgeLiveness } from './liveness.ts'
@@ -21,8 +21,10 @@ export class LivenessReports {
       failed: ({ message }) => log.debug('the edge nodes were not reported to the leader', { error: message }),
       retry: { firstMs: 500, maxMs: 10_000 },
     })
-    mesh.edgesAlive = () => this.#liveness.alive(mesh.consensus.alive)
-    mesh.failedEdges = () => this.#liveness.failed(mesh.consensus.alive, mesh.clock.monotonicMs())
+    mesh.followEdges({
+      alive: () => this.#liveness.alive(mesh.consensus.alive),
+      failed: () => this.#liveness.failed(mesh.consensus.alive, mesh.clock.monotonicMs()),
+    })
     // Also at the start, because the leader may still have a report from before a restart.
     void mesh.leadership.follow(async () => this.#reconciler.wake())
   }

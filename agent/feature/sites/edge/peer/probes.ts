@@ -3,8 +3,8 @@ import { siteOf } from '../../../../../api/object/site.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { PeerKey } from '../../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import type { NodeMesh } from '../../../../../mesh/node/index.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
-import type { NodeMesh } from '../../../../cluster/node-mesh.ts'
 import { purposes } from '../protocol/messages.ts'
 
 const probeSeconds = 5

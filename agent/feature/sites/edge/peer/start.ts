@@ -1,5 +1,5 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
-import type { Mesh } from '../../../../cluster/mesh.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import { handle } from '../../../../framework/admin-rpc.ts'
 import type { Started } from '../../../../framework/feature.ts'
 import { gauge } from '../../../../framework/metrics.ts'

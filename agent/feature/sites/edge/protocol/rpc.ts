@@ -1,5 +1,5 @@
 import { peersOnly, type Role } from '../../../../../mesh/link/links.ts'
-import type { NodeMesh } from '../../../../cluster/node-mesh.ts'
+import type { NodeMesh } from '../../../../../mesh/node/index.ts'
 import { type AdminHandler, adminCall, handle } from '../../../../framework/admin-rpc.ts'
 
 /** A credential that root on an edge node can read. Printed as JSON: fields are only added. */

@@ -93,7 +93,7 @@ function needsOf(server: Server, parts: AgentParts) {
     assignment: { nodeName: name },
     keyring: { operations: { generation: 1 } },
     liveKeyring: { current: { clusterSeed: '00' } },
-    mesh: { links, tunnels: links, membership, consensus, nameOf: (key: string) => key },
+    mesh: { links, tunnels: links, consensus, nameOf: (key: string) => key },
     cluster: { store: parts.store, membership, levels: { has: (level: number) => level <= server.featureLevel } },
     witnesses: witnessesOf(name),
   }

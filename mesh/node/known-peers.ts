@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises'
-import { readPrivateFile, writePrivateFile } from '../../mesh/identity/private-file.ts'
-import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
-import type { Logger } from '../../mesh/logger/logger.ts'
-import { type Configuration, votersOf } from '../../mesh/raft/configuration.ts'
-import type { Dht } from '../../mesh/swarm/dht-choice.ts'
-import { parseDht } from '../../mesh/swarm/dht-choice.ts'
+import { readPrivateFile, writePrivateFile } from '../identity/private-file.ts'
+import type { PeerAddresses, PeerKey } from '../link/links.ts'
+import type { Logger } from '../logger/logger.ts'
+import { type Configuration, votersOf } from '../raft/configuration.ts'
+import type { Dht } from '../swarm/dht-choice.ts'
+import { parseDht } from '../swarm/dht-choice.ts'
 
 /** What a node needs to find the others before it can read the state. */
 export interface KnownPeers {

@@ -1,7 +1,7 @@
-import { voterRules } from '../../mesh/consensus/voter-selection.ts'
-import type { Membership } from '../../mesh/identity/membership.ts'
-import type { Topology } from '../../mesh/route/link-planner.ts'
-import { dhtOf } from '../../mesh/swarm/dht-choice.ts'
+import { voterRules } from '../consensus/voter-selection.ts'
+import type { Membership } from '../identity/membership.ts'
+import type { Topology } from '../route/link-planner.ts'
+import { dhtOf } from '../swarm/dht-choice.ts'
 
 /** The members and their places in the network, from which each node chooses its standing links. */
 export function topologyOf(membership: Membership): Topology {

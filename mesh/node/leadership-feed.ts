@@ -1,4 +1,4 @@
-import type { Leadership } from '../../mesh/raft/effects.ts'
+import type { Leadership } from '../raft/effects.ts'
 
 type Follower = (leadership: Leadership) => Promise<void>
 

@@ -1,35 +1,28 @@
-import type { Consensus, ConsensusStatus } from '../../mesh/consensus/consensus.ts'
-import type { MemberDiscovery } from '../../mesh/identity/member.ts'
-import type { Membership } from '../../mesh/identity/membership.ts'
-import type { Links, PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
-import type { Logger } from '../../mesh/logger/logger.ts'
-import { votersOf } from '../../mesh/raft/configuration.ts'
-import type { LinkPlanner } from '../../mesh/route/link-planner.ts'
-import type { DirectTransport } from '../../mesh/swarm/direct/direct-transport.ts'
-import { formatEndpoint } from '../../mesh/swarm/endpoint.ts'
-import type { SwarmTransport } from '../../mesh/swarm/swarm-transport.ts'
-import { Reconciler } from '../framework/reconciler.ts'
-import type { MeshOptions } from './flags.ts'
+import { Reconciler } from '../concurrency/reconciler.ts'
+import type { Consensus, ConsensusStatus } from '../consensus/consensus.ts'
+import type { MemberDiscovery } from '../identity/member.ts'
+import type { Membership } from '../identity/membership.ts'
+import type { Links, PeerAddresses, PeerKey } from '../link/links.ts'
+import type { Logger } from '../logger/logger.ts'
+import { votersOf } from '../raft/configuration.ts'
+import type { LinkPlanner } from '../route/link-planner.ts'
 import { type KnownPeers, maxRendezvous, writeKnownPeers } from './known-peers.ts'
-import type { Mesh } from './mesh.ts'
-import { hostAddresses, reachableAt } from './own-addresses.ts'
+import type { NodeMesh } from './node-mesh.ts'
 import { topologyOf } from './topology.ts'
 
-/** What `PeerSync` needs of the mesh. */
-export interface SyncedMesh extends Pick<Mesh, 'remembered' | 'finding' | 'isInside' | 'setPeers' | 'onChange'> {
+/** What `PeerSync` needs of a node's connections. */
+export interface SyncedNetwork
+  extends Pick<NodeMesh, 'remembered' | 'finding' | 'addresses' | 'rendezvous' | 'setPeers' | 'onChange'> {
   links: Pick<Links, 'self'>
+}
+
+export interface PeerSyncOptions {
+  network: SyncedNetwork
   consensus: Pick<Consensus, 'participants' | 'onCheck'> & {
     status: Pick<ConsensusStatus, 'leader' | 'configuration'>
     tree: { planner: Pick<LinkPlanner, 'setTopology' | 'standing' | 'onChange'> }
   }
-  swarm: Pick<SwarmTransport, 'rendezvous'>
-  direct: Pick<DirectTransport, 'mapped'>
-}
-
-export interface PeerSyncOptions {
-  mesh: SyncedMesh
   membership: Membership
-  options: MeshOptions
   /** Where peers are remembered for the next start. */
   file: string
   log: Logger
@@ -63,14 +56,14 @@ export class PeerSync {
   #wasMember: boolean
 
   constructor(options: PeerSyncOptions) {
-    const { membership, mesh } = options
+    const { membership, network, consensus } = options
     this.#options = options
-    this.#wasMember = membership.member(mesh.links.self) !== undefined
+    this.#wasMember = membership.member(network.links.self) !== undefined
     this.#stopWatching = [
       membership.onChange(() => this.#membersChanged()),
-      mesh.onChange(() => this.#findingChanged()),
-      mesh.consensus.tree.planner.onChange(() => this.#remember(this.#peers())),
-      mesh.consensus.onCheck(() => this.#rememberVoters()),
+      network.onChange(() => this.#findingChanged()),
+      consensus.tree.planner.onChange(() => this.#remember(this.#peers())),
+      consensus.onCheck(() => this.#rememberVoters()),
     ]
     this.#membersChanged()
     this.#findingChanged()
@@ -84,40 +77,41 @@ export class PeerSync {
   }
 
   #membersChanged(): void {
-    const { membership, mesh, removed } = this.#options
-    const isMember = membership.member(mesh.links.self) !== undefined
+    const { membership, network, consensus, removed } = this.#options
+    const isMember = membership.member(network.links.self) !== undefined
     if (this.#wasMember && !isMember) removed()
     this.#wasMember = isMember
     // An outdated announcement can be applied after the current one was skipped as unchanged.
     if (isMember && this.#addresses !== '') this.#announcer.wakeAfter(announcePauseMs)
-    mesh.consensus.tree.planner.setTopology(topologyOf(membership))
+    consensus.tree.planner.setTopology(topologyOf(membership))
     const peers = this.#peers()
     this.#remember(peers)
     const linked = this.#withParticipants(peers)
-    mesh.setPeers(linked)
+    network.setPeers(linked)
     clearTimeout(this.#recheck)
     if (linked.size > peers.size) this.#recheck = setTimeout(() => this.#membersChanged(), recheckMs)
   }
 
   /** The other members. */
   #peers(): Map<PeerKey, PeerAddresses> {
-    const { membership, mesh } = this.#options
-    const others = membership.admitted.filter(({ key }) => key !== mesh.links.self)
+    const { membership, network } = this.#options
+    const others = membership.admitted.filter(({ key }) => key !== network.links.self)
     return new Map(others.map(({ key }) => [key, membership.addresses(key)]))
   }
 
   /** Removed members stay linked while they are in the Raft configuration, so that they learn of their removal. */
   #withParticipants(peers: Map<PeerKey, PeerAddresses>): Map<PeerKey, PeerAddresses> {
-    const { consensus, links } = this.#options.mesh
+    const { consensus, network } = this.#options
     const all = new Map(peers)
     for (const key of consensus.participants) {
-      if (key !== links.self && !all.has(key)) all.set(key, { udp: [], webSocket: [] })
+      if (key !== network.links.self && !all.has(key)) all.set(key, { udp: [], webSocket: [] })
     }
     return all
   }
 
   #rememberVoters(): void {
-    const { consensus, remembered } = this.#options.mesh
+    const { consensus, network } = this.#options
+    const { remembered } = network
     const { leader, configuration } = consensus.status
     const voters = votersOf(configuration)
     if (leader === null || voters.length === 0 || `${voters}` === `${remembered.voters}`) return
@@ -126,16 +120,12 @@ export class PeerSync {
   }
 
   #remember(peers: KnownPeers['peers']): void {
-    const { file, log, mesh, options } = this.#options
-    const { remembered, swarm } = mesh
+    const { file, log, network, consensus } = this.#options
+    const { remembered } = network
     // A store that has not caught up yet knows no peers. The stored peers must not be lost then.
     if (peers.size === 0 && remembered.peers.size > 0) return
-    const answering = swarm.rendezvous
-    const rendezvous = [...new Set([...options.rendezvous, ...answering, ...remembered.rendezvous])].slice(
-      0,
-      maxRendezvous,
-    )
-    const planned = mesh.consensus.tree.planner.standing
+    const rendezvous = [...new Set([...network.rendezvous, ...remembered.rendezvous])].slice(0, maxRendezvous)
+    const planned = consensus.tree.planner.standing
     const standing = planned === undefined ? remembered.standing : [...planned]
     const { voters } = remembered
     const text = JSON.stringify([...peers, rendezvous, standing, voters])
@@ -148,22 +138,18 @@ export class PeerSync {
   }
 
   #findingChanged(): void {
-    const { options, mesh } = this.#options
+    const { network } = this.#options
     this.#remember(this.#peers())
-    const mapped = mesh.direct.mapped && formatEndpoint(mesh.direct.mapped)
-    const text = JSON.stringify({
-      addresses: { ...reachableAt(options, hostAddresses(mesh.isInside)), mapped },
-      finding: mesh.finding,
-    })
+    const text = JSON.stringify({ addresses: network.addresses, finding: network.finding })
     if (text === this.#addresses) return
     this.#addresses = text
     this.#announcer.wake()
   }
 
   async #announce(): Promise<void> {
-    const { mesh, membership } = this.#options
+    const { network, membership } = this.#options
     const { addresses, finding } = JSON.parse(this.#addresses) as { addresses: PeerAddresses; finding: MemberDiscovery }
-    await membership.announce(mesh.links.self, addresses, finding)
+    await membership.announce(network.links.self, addresses, finding)
     this.#lastError = ''
   }
 }

@@ -2,24 +2,24 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { systemClock } from '../../mesh/clock/clock.ts'
-import { admitFounder, removeMember } from '../../mesh/identity/admission.ts'
-import { encodeRecord, type MemberDiscovery, stateKeys } from '../../mesh/identity/member.ts'
-import { Membership } from '../../mesh/identity/membership.ts'
-import type { PeerAddresses, PeerKey } from '../../mesh/link/links.ts'
-import { silentLogger } from '../../mesh/logger/logger.ts'
-import { emptyConfiguration } from '../../mesh/raft/configuration.ts'
-import { MemoryStore } from '../../mesh/store/test/memory.ts'
-import { memberFlags } from './flags.ts'
+import { systemClock } from '../clock/clock.ts'
+import { admitFounder, removeMember } from '../identity/admission.ts'
+import { encodeRecord, type MemberDiscovery, stateKeys } from '../identity/member.ts'
+import { Membership } from '../identity/membership.ts'
+import type { PeerAddresses, PeerKey } from '../link/links.ts'
+import { silentLogger } from '../logger/logger.ts'
+import { emptyConfiguration } from '../raft/configuration.ts'
+import { MemoryStore } from '../store/test/memory.ts'
+import { addressesAt } from './addresses.ts'
 import { knownVoters, readKnownPeers } from './known-peers.ts'
-import { PeerSync, type SyncedMesh } from './peer-sync.ts'
+import { PeerSync, type SyncedNetwork } from './peer-sync.ts'
 
 const self = 'a'.repeat(64)
 const other = 'b'.repeat(64)
 const meeting = '51.10.0.1:49737'
 
 /** What a mesh tells of itself, and whom it was told to link. */
-class TestMesh implements SyncedMesh {
+class TestMesh implements SyncedNetwork {
   readonly links = { self }
   readonly consensus = {
     participants: [] as PeerKey[],
@@ -31,10 +31,9 @@ class TestMesh implements SyncedMesh {
     },
     tree: { planner: { setTopology() {}, standing: undefined, onChange: () => () => {} } },
   }
-  readonly swarm = { rendezvous: [] as string[] }
-  readonly direct = { mapped: undefined }
+  rendezvous: string[] = []
+  readonly addresses = addressesAt(['10.0.0.2:6444'])
   readonly remembered = { peers: new Map(), rendezvous: [] }
-  readonly isInside = () => false
   finding: MemberDiscovery = { rendezvous: [], listens: false, neighbours: [], usesPublicDht: false }
   linked: PeerKey[] = []
   readonly #watchers = new Set<() => void>()
@@ -53,7 +52,7 @@ class TestMesh implements SyncedMesh {
   }
 
   meets(rendezvous: string[]): void {
-    this.swarm.rendezvous = rendezvous
+    this.rendezvous = rendezvous
     this.finding = { ...this.finding, rendezvous }
     for (const changed of this.#watchers) changed()
   }
@@ -74,9 +73,9 @@ beforeEach(async () => {
   mesh = new TestMesh()
   removals = 0
   keeper = new PeerSync({
-    mesh,
+    network: mesh,
+    consensus: mesh.consensus,
     membership,
-    options: memberFlags.parse({ name: 'first', meshListen: '10.0.0.2:6444' }).mesh,
     file: join(directory, 'peers'),
     log: silentLogger,
     removed: () => removals++,

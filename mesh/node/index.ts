@@ -1,0 +1,11 @@
+/** The entry point of the mesh. See mesh/README.md. */
+export { silentLogger } from '../logger/logger.ts'
+export { StoreError } from '../store/store.ts'
+export { Rendezvous } from '../swarm/rendezvous.ts'
+export { enterCluster } from './enter.ts'
+export { meshFilesAt } from './files.ts'
+export type { GuestService } from './guests.ts'
+export { connectMesh, type Mesh, type MeshReplica } from './mesh.ts'
+export type { NodeMesh } from './node-mesh.ts'
+export { openReplica } from './replica.ts'
+export { Replication } from './replication.ts'
