@@ -6,6 +6,7 @@ import type { NodeId } from '../raft/entry.ts'
 import type { AdoptedState } from './adopted-state.ts'
 import { awaitReadmission, type Readmitted } from './await-readmission.ts'
 import { UpgradeNeeded } from './codec/feature-level.ts'
+import { bitfieldOf } from './internals/hypercore.ts'
 import { type KnownConfiguration, learnVoters } from './learn-voters.ts'
 import { MemberLog } from './member-log.ts'
 import type { MemberLogOptions } from './member-log-options.ts'
@@ -175,7 +176,6 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   const { secret, cluster, seed, generation, isFounder } = options
   await storage.ready()
   const core = await openOperationsCoreIn(storage, seed, generation)
-  core.core.autoClose = false
   options.damage?.attach(core)
   const hasLog = await RaftLog.exists(storage, secret)
   const isNew = core.length === 0 && !hasLog
@@ -190,7 +190,7 @@ async function lookInto(storage: CoreStorage, options: Place): Promise<Found> {
   const replayed = Array.from({ length: whole - replayFrom }, (_, at) => replayFrom + at)
   const damaged = options.state === undefined ? [] : await findDamage(core, [...required, ...replayed])
   const minApplied = Math.max(floor, ...damaged.map(({ end }) => end + 1))
-  const lacksValues = damaged.length > 0 || required.some((block) => core.core.bitfield.firstSet(block) !== block)
+  const lacksValues = damaged.length > 0 || required.some((block) => bitfieldOf(core).firstSet(block) !== block)
   await core.close()
   const isNewcomer = isNew && !isFounder
   const state = options.state === undefined ? 'none' : stateOf({ applied, lacksValues, floor, generation, isNewcomer })
