@@ -38,21 +38,26 @@ export async function moduleFolder(name: string): Promise<string> {
   return (JSON.parse(await go('mod', 'download', '-json', name)) as { Dir: string }).Dir
 }
 
-/** Builds drivers and sidecars, and adds their images to those of Kubernetes' own tests. Needs what these need. */
-export async function addStorageImages(): Promise<void> {
+/**
+ * Builds drivers and sidecars, and adds their images to those of Kubernetes' own tests. Needs what these need.
+ * @param wanted the names of programs; all by default
+ */
+export async function addStorageImages(wanted: readonly string[] = Object.values(images)): Promise<void> {
   await build()
+  const chosen = Object.entries(images).filter(([, program]) => wanted.includes(program))
   const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((name) => /\.(go|mod)$/.test(name))
-  const texts = [JSON.stringify(images), ...files.sort().map((name) => readFileSync(join(source, name), 'utf8'))]
+  const texts = [JSON.stringify(chosen), ...files.sort().map((name) => readFileSync(join(source, name), 'utf8'))]
   const stamp = join(built.images, `storage-${Bun.hash(texts.join()).toString(36)}`)
   if (existsSync(stamp)) return
   await go('install', unoptimised, '-ldflags', '-s -w', 'tool', './...')
   // With its own dependencies, which are older.
-  await go('install', unoptimised, '-ldflags', '-s -w', `${secretsStore}/cmd/secrets-store-csi-driver@v1.5.5`)
+  if (wanted.includes('secrets-store-csi-driver'))
+    await go('install', unoptimised, '-ldflags', '-s -w', `${secretsStore}/cmd/secrets-store-csi-driver@v1.5.5`)
   const scratch = mkdtempSync(join(tmpdir(), 'skein-storage-'))
   const registry = await TestRegistry.start(5094, { storage: built.images })
   try {
     const [busybox, archive] = [busyboxRoot(scratch), join(scratch, 'image.tar')]
-    for (const [name, program] of Object.entries(images)) {
+    for (const [name, program] of chosen) {
       mkdirSync(join(scratch, program), { recursive: true })
       cpSync(join(programs, program), join(scratch, program, program))
       const config = { Env: [`PATH=${path}`], Entrypoint: [`/${program}`] }

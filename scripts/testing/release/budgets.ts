@@ -101,6 +101,16 @@ export const budgets: Record<string, number | Budget[]> = {
   'test/storage/ceph/ceph': 15,
   'test/storage/copied': 45,
   'test/storage/external': 45,
+  // Six of Kubernetes' tests, because each call of this driver takes seconds on a real host.
+  'test/storage/iscsi/iscsi': scaled(20, {
+    SKEIN_PATTERN: [
+      'should store data',
+      'exec of files',
+      'block volmode.*different volume mode.*different node',
+      'Always.*, pod created with an initial fsgroup, new pod',
+      'support existing directory',
+    ].join('|'),
+  }),
   'test/storage/kubernetes': 45,
   'test/storage/mirror-engine': [
     ...byGroup(10, 'cases'),
