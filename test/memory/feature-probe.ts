@@ -34,10 +34,10 @@ function patch(file: RegExp, insertions: Record<string, string>): void {
 }
 
 if (Bun.isMainThread && process.argv[2] === 'start') {
-  Error.stackTraceLimit = 14
+  Error.stackTraceLimit = 15
   Object.assign(globalThis, { probe: { caller, note, callingFile, announceTimer } })
   patch(/api\/client\/reflector\.ts$/, { 'informer.start()': 'probe.note(probe.caller())' })
-  patch(/agent\/framework\/reconciler\.ts$/, {
+  patch(/mesh\/concurrency\/reconciler\.ts$/, {
     'this.#options = options': 'this.folder = probe.caller(); this.file = probe.callingFile()',
     'this.#notBeforeMs) - performance.now())': 'probe.announceTimer(this.file)',
     'wakeAfter(delayMs: number): void {': 'if (delayMs > 0) probe.note(this.folder)',
