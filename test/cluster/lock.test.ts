@@ -72,6 +72,14 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
     expect(await a.kubectl(['logs', 'records'])).toContain('logged-4711')
   })
 
+  // Its restart also returns the only vote to a, which the last test needs.
+  test('the other node gets a new disk key by a remote command', async () => {
+    const before = encryptionOf(b.dataDirectory).keyId
+    const { stdout, stderr } = await site.withKey(a, ['lock', 'rotate', '--no-wipe', '--node', 'b'])
+    expect(stdout + stderr).toContain('The disk key is replaced')
+    expect(encryptionOf(b.dataDirectory).keyId).not.toBe(before)
+  })
+
   test('one server stays locked alone, and both unlock together', async () => {
     for (const server of [a, b]) await server.powerOff()
     expect(await countOnDisk(a.dataDirectory, markers)).toEqual([0, 0, 0])
