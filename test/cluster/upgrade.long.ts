@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { generalFeatureLevel, knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
+import { testIf } from '../lab/conditional.ts'
 import { NumberedWriter } from '../lab/numbered-writer.ts'
 import { buildRelease, releaseExecutable } from '../lab/other-release.ts'
 import { runningSince } from '../lab/runtime-view.ts'
@@ -71,6 +72,15 @@ describe('a rolling upgrade', () => {
   }, 300_000)
 
   test('from an earlier commit to today, pods running', () => roll(today), 300_000)
+
+  testIf(!process.env.SKEIN_FROM, 'a rollback goes only to the last release')(
+    'back to the earlier commit, which opens what today has stored, and forward again',
+    async () => {
+      await roll(old)
+      await roll(today)
+    },
+    600_000,
+  )
 
   test('afterwards no node reports a failure, and a pod on each node reaches the pods on the others', async () => {
     const [first] = cluster.servers
