@@ -6,7 +6,6 @@ import { rejoinKeyPair } from '../../../../mesh/identity/rejoin/invitation.ts'
 import { type OwnCluster, requestRejoin } from '../../../../mesh/identity/rejoin/rejoin.ts'
 import { type JoinToken, parseToken, TokenError } from '../../../../mesh/identity/token.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import { reachableAt } from '../../../../mesh/node/addresses.ts'
 import type { NodeMesh } from '../../../../mesh/node/index.ts'
 import { writeJoinedDht } from '../../../../mesh/node/known-peers.ts'
 import { dhtOf, parseDht } from '../../../../mesh/swarm/dht-choice.ts'
@@ -16,7 +15,6 @@ import { WebSocketJoinDialler } from '../../../../mesh/websocket/join-dialler.ts
 import type { ClusterSettings, NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { ClusterView } from '../../../cluster/cluster.ts'
 import type { MemberOptions } from '../../../cluster/flags.ts'
-import { hostAddresses } from '../../../cluster/own-addresses.ts'
 import { type EmptyState, prepareEmptyState } from '../../../cluster/recovery/next-state.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
@@ -144,7 +142,7 @@ export class ReturningNode {
     const local = () => [...mesh.neighbours.values()].flatMap(({ webSocket }) => webSocket)
     const webSocket = new WebSocketJoinDialler(() => local().map((url) => new URL(url).host))
     // Servers at different sites often have the same private address. This node would answer there, and refuse the token.
-    const self = reachableAt(mesh.meshOptions, hostAddresses(mesh.isInside)).udp
+    const self = mesh.addresses.udp
     const toOthers: JoinDialler['dial'] = (token, keys, signal) => {
       const members = token.endpoints.members.filter((endpoint) => !self.includes(endpoint))
       return webSocket.dial({ ...token, endpoints: { members, rendezvous: [] } }, keys, signal)
