@@ -60,7 +60,7 @@ export function planRun(args: string[], machine = { hasRoot, cores: availablePar
   const leftOut: Pick<Plan, 'skippedFiles' | 'otherFiles'> = { skippedFiles: [], otherFiles: [] }
 
   if (values.long !== undefined) {
-    if (values.record) throw new Error('--record does not apply to long tests: see scripts/testing/release/budgets.ts')
+    if (values.record) throw new Error('--record does not apply to long tests: scripts/test --rotation records them')
     const parts = longParts(values.long)
     if (parts.length === 0) throw new Error(`no long runs (*.long.ts) at ${values.long}`)
     const queue = { jobs: parts.map((part) => ({ part, files: part.files, keepsRoot: true })), width: 1 }

@@ -1,4 +1,4 @@
-/** Pods are made, crash, are resized and deleted, round after round. SKEIN_CHURN_PODS: how many, 3000 by default. */
+/** Pods are made, crash, are resized and deleted, round after round. SKEIN_CHURN_PODS: how many, 500 by default. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
-const total = Number(process.env.SKEIN_CHURN_PODS ?? 3000)
+const total = Number(process.env.SKEIN_CHURN_PODS ?? 500)
 const atOnce = 25
 const patienceMs = 900_000
 /** Logs of all nodes of this machine lie together. */

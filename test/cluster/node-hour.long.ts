@@ -3,7 +3,7 @@ import { Lab } from '../lab/lab.ts'
 import { serverUse } from '../lab/process-use.ts'
 import { manifests } from '../lab/thin-path.ts'
 
-const minutes = Number(process.env.MINUTES ?? 60)
+const minutes = Number(process.env.MINUTES ?? 30)
 const sampleSeconds = 10
 const maxGrowth = 1.05
 

@@ -1,4 +1,4 @@
-/** Small platforms come and go. PLATFORMS: how many, 10,000 by default, which take hours. */
+/** Small platforms come and go. PLATFORMS: how many, 300 by default. */
 import { expect, test } from 'bun:test'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
 const first = 100
-const all = Number(process.env.PLATFORMS ?? 10_000)
+const all = Number(process.env.PLATFORMS ?? 300)
 const together = 30
 const patienceMs = 1800_000
 

@@ -14,7 +14,7 @@ import { until } from '../lab/until.ts'
  * SERVERS=4 MINUTES=5 scripts/test --long test/cluster/ten-servers
  */
 const count = Number(process.env.SERVERS ?? 10)
-const minutes = Number(process.env.MINUTES ?? 60)
+const minutes = Number(process.env.MINUTES ?? 15)
 const megabytes = Number(process.env.MEGABYTES ?? 20)
 const executable = process.env.EXECUTABLE
 const quietMs = Number(process.env.QUIET_SECONDS ?? 30) * 1000

@@ -1,3 +1,4 @@
+// Rotation: ordinary node node-serial volumes
 /** scripts/test --long conformance/groups [PATTERN]; SKEIN_GROUP chooses one of them by its name. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { selectGroups } from '../lab/groups.ts'

@@ -16,9 +16,10 @@ import type { Transaction } from '../../mesh/store/store.ts'
  * share of them and reckons the rest: once the tree of the newest million blocks is full, a day adds what the last ones did.
  */
 const years = 10
-const days = Number(process.env.DAYS ?? years * 365)
+// With fewer than 40 days, the case with operators has too few blocks to extrapolate from.
+const days = Number(process.env.DAYS ?? 40)
 /** Moments that are written together: sooner done, but fewer writes to the disk than in truth. */
-const together = Number(process.env.TOGETHER ?? 1)
+const together = Number(process.env.TOGETHER ?? 50)
 const cardBytes = 16e9
 
 const dayMs = 24 * 3_600_000

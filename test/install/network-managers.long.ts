@@ -1,3 +1,4 @@
+// Rotation: network-manager networkd
 /** Debian 12 with NetworkManager and Debian 13 with systemd-networkd, on real hosts that enforce AppArmor. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { selectGroups } from '../lab/groups.ts'

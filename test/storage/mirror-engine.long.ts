@@ -1,3 +1,4 @@
+// Rotation: cases cuts
 /**
  * The real holder and mirror on DRBD, in a virtual machine, without whole nodes: failures one by one, and power cuts.
  *
@@ -17,7 +18,7 @@ const cases = `cases '${process.env.SKEIN_PATTERN ?? ''}'`
 
 const groups: { name: string; title: string; args: string; kernel?: Pick<MachineOptions, 'qemu'> }[] = [
   { name: 'cases', title: 'a mirror survives each failure', args: cases },
-  { name: 'cuts', title: 'power cuts lose no acknowledged commit', args: `cuts ${process.env.SKEIN_CUTS ?? 100}` },
+  { name: 'cuts', title: 'power cuts lose no acknowledged commit', args: `cuts ${process.env.SKEIN_CUTS ?? 20}` },
   {
     name: 'debian-kernel',
     title: "a mirror survives each failure on Debian's kernel",

@@ -1,3 +1,4 @@
+// Rotation: failover commands hardware hosts workloads
 /**
  * The class `mirrored` on two real hosts, in namespaces that are bound to no site. Head office is cordoned, and is the only voter.
  *

@@ -1,3 +1,4 @@
+// Rotation: default two-servers
 /**
  * A shop of two real hosts is rebooted and switched off while it sells. One database is mirrored, and the other is copied.
  * Each test can run alone, with `-t`. With SKEIN_GROUP=two-servers, the shop has a witness instead of a head office.

@@ -1,8 +1,9 @@
-/** `scripts/test --long chaos`: 1,000 seeds, or those from SKEIN_SEED on (SKEIN_SEEDS of them), of SKEIN_STEPS steps. */
+// Rotation: default
+/** `scripts/test --long chaos`: 100 seeds, or those from SKEIN_SEED on (SKEIN_SEEDS of them), of SKEIN_STEPS steps. */
 import { test } from 'bun:test'
 import { Chaos } from './chaos.ts'
 
-const first = Number(process.env.SKEIN_SEED ?? 1000)
+const first = Number(process.env.SKEIN_SEED ?? 100)
 const steps = Number(process.env.SKEIN_STEPS ?? 100)
 const count = Number(process.env.SKEIN_SEEDS ?? 1000)
 

@@ -1,3 +1,4 @@
+// Rotation: default
 import { expect, test } from 'bun:test'
 import { simulate } from './simulation.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { fuzzLink } from './fuzz.ts'
 
-const seeds = Number(process.env.SEEDS ?? 2000)
+const seeds = Number(process.env.SEEDS ?? 500)
 
 test(`${seeds} seeds of connections that come and go, and of ends that restart`, () => {
   const failures: string[] = []

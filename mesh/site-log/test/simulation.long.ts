@@ -1,3 +1,4 @@
+// Rotation: default
 import { expect, spyOn, test } from 'bun:test'
 import { failureOf } from '../../../test/lab/failure.ts'
 import * as configuration from '../../raft/configuration.ts'

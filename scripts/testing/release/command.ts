@@ -9,13 +9,12 @@ import { parseArgs } from 'node:util'
 import releases from '../../releases.json'
 import { type Outcome, sumOutcomes } from '../job.ts'
 import { root } from '../parts.ts'
-import { leftOut } from './budgets.ts'
 import { gateParts, selectParts } from './gate.ts'
 import { type Inputs, readInputs, resultsFile } from './inputs.ts'
 import { neededReleases } from './needed-releases.ts'
-import { blockers, partTable, stepTable } from './report.ts'
+import { blockers, gateRule, partTable, rotationRule, rotationSummary, stepTable } from './report.ts'
 import { Results } from './results.ts'
-import { oldestFirst, rotationSteps, turns } from './rotation.ts'
+import { allowedMinutes, oldestFirst, rotationSteps, turns } from './rotation.ts'
 import { dueSteps, failure, type RunContext, runPart, runSteps } from './run.ts'
 import { isLong, isNamed, type Step } from './steps.ts'
 
@@ -60,7 +59,7 @@ export async function release(args: string[]): Promise<Outcome | undefined> {
     spent.set(part.name, minutes)
     console.log(`${part.name} took ${minutes.toFixed(1)} of its ${part.allowedMinutes} minutes`)
   }
-  console.log(`\n${stepTable(steps, context)}\n\n${partTable(parts, context, spent)}\n`)
+  console.log(`\n${stepTable(steps, gateRule, context)}\n\n${partTable(parts, context, spent)}\n`)
   if (values.list) return undefined
   const { skipped, skips, failures } = sumOutcomes(outcomes)
   // The totals count steps, because a resumed run does not repeat the tests of earlier passes.
@@ -84,10 +83,10 @@ export async function rotate(args: string[]): Promise<Outcome | undefined> {
   const context = contextOf(steps, inputs)
   const endMs = performance.now() + minutes * 60_000
   const outcomes: Outcome[] = []
-  for (const step of values.list ? [] : turns(steps, context.results, () => (endMs - performance.now()) / 1000))
-    outcomes.push(await runSteps([step], { width: 1, allowedMinutes: 2 * step.minutes }, context))
-  console.log(`\n${stepTable(oldestFirst(steps, context.results), context)}\n`)
-  for (const [name, reason] of Object.entries(leftOut)) console.log(`Not in the rotation: ${name}, because ${reason}.`)
+  for (const step of values.list ? [] : turns(steps, context.results, () => (endMs - performance.now()) / 60_000))
+    outcomes.push(await runSteps([step], { width: 1, allowedMinutes: allowedMinutes(step, context.results) }, context))
+  console.log(`\n${stepTable(oldestFirst(steps, context.results), rotationRule, context)}\n`)
+  console.log(rotationSummary(steps, context))
   if (values.list) return undefined
   return outcomes.length > 0 ? sumOutcomes(outcomes) : failure(`no test fits into ${minutes} minutes: raise --minutes`)
 }

@@ -27,38 +27,26 @@ const drillRounds: Record<number, number[]> = {
   1375: [1, 118, 3],
 }
 
-const test = (path: string, minutes: number): Step => longStep(path, { minutes })
-
-const conformance = (group: string, minutes: number): Step =>
-  longStep('test/conformance/conformance', {
-    minutes,
-    variant: `nat-${group}`,
-    environment: { SKEIN_GROUP: group, SKEIN_BEHIND_NAT: '1' },
-  })
+const conformance = (group: string): Step =>
+  longStep('test/conformance/conformance', `nat-${group}`, { SKEIN_GROUP: group, SKEIN_BEHIND_NAT: '1' })
 
 const drill = ([seed, rounds]: [string, number[]]): Step =>
-  longStep('test/drill/drill', {
-    // Seed 19 upgrades and rolls back each server in turn, so it has to start first.
-    minutes: seed === '19' ? 20 : 2 + 3.5 * rounds.length,
-    variant: `${seed}-short`,
-    environment: { SKEIN_SEED: seed, SKEIN_ROUNDS: rounds.join() },
-  })
+  longStep('test/drill/drill', `${seed}-short`, { SKEIN_SEED: seed, SKEIN_ROUNDS: rounds.join() })
 
-const drillSituations: Step = longStep('test/drill/drill', {
-  minutes: 16,
-  variant: 'situations',
-  environment: { SKEIN_SEED: '1', SKEIN_SITUATIONS: 'two-witness', SKEIN_ROUNDS: '1,2,3,4,5,6,7,8,9,10,11' },
+const drillSituations: Step = longStep('test/drill/drill', 'situations', {
+  SKEIN_SEED: '1',
+  SKEIN_SITUATIONS: 'two-witness',
+  SKEIN_ROUNDS: '1,2,3,4,5,6,7,8,9,10,11',
 })
 
-const simulator = (path: string, minutes: number, environment: Record<string, string>): Step =>
-  longStep(path, { minutes, variant: 'short', environment })
+const simulator = (path: string, environment: Record<string, string>): Step => longStep(path, 'short', environment)
 
 export const longGate: readonly GatePart[] = [
   {
     name: 'conformance',
     allowedMinutes: 38,
     width: 2,
-    steps: [conformance('parallel', 25), conformance('serial', 25)],
+    steps: [conformance('parallel'), conformance('serial')],
   },
   { name: 'drill', allowedMinutes: 55, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
   {
@@ -66,34 +54,30 @@ export const longGate: readonly GatePart[] = [
     allowedMinutes: 63,
     width: 1,
     steps: [
-      test('test/outside/one-network-guide', 17),
-      test('test/outside/production-guide', 14),
-      test('test/storage/mirrored-shop', 8),
-      test('test/cluster/cgroup-v2', 4),
-      test('test/install/reboot', 4),
-      longStep('test/storage/mirror-engine', {
-        minutes: 6,
-        variant: 'debian-kernel',
-        environment: { SKEIN_GROUP: 'debian-kernel' },
-      }),
-      { ...drill(['100057', [1, 27, 63, 66]]), minutes: 10 },
+      longStep('test/outside/one-network-guide'),
+      longStep('test/outside/production-guide'),
+      longStep('test/storage/mirrored-shop'),
+      longStep('test/cluster/cgroup-v2'),
+      longStep('test/install/reboot'),
+      longStep('test/storage/mirror-engine', 'debian-kernel', { SKEIN_GROUP: 'debian-kernel' }),
+      drill(['100057', [1, 27, 63, 66]]),
     ],
   },
   {
     name: 'upgrade',
     allowedMinutes: 10,
     width: 1,
-    steps: [test('agent/feature/operations/upgrade/rollout/last-release', 8)],
+    steps: [longStep('agent/feature/operations/upgrade/rollout/last-release')],
   },
   {
     name: 'recovery',
     allowedMinutes: 18,
     width: 2,
     steps: [
-      test('test/outside/recovery', 15),
-      test('test/fault/restore', 5),
-      test('test/storage/restored-cluster', 3),
-      test('test/cluster/earlier-releases', 2),
+      longStep('test/outside/recovery'),
+      longStep('test/fault/restore'),
+      longStep('test/storage/restored-cluster'),
+      longStep('test/cluster/earlier-releases'),
     ],
   },
   {
@@ -101,13 +85,13 @@ export const longGate: readonly GatePart[] = [
     allowedMinutes: 13,
     width: 2,
     steps: [
-      simulator('mesh/raft/test/simulator/simulator', 4, { SEEDS: '1000' }),
-      simulator('mesh/branch/test/simulation', 1, { SEEDS: '1000' }),
-      simulator('mesh/site-log/test/simulation', 2, { SEEDS: '500' }),
-      simulator('agent/control/test/chaos', 1, { SKEIN_SEEDS: '30' }),
-      simulator('agent/feature/data/volumes/test/simulator/simulator', 1, { SEEDS: '1000' }),
-      simulator('agent/feature/sites/autonomy/test/simulator/simulator', 1, { SEEDS: '200' }),
-      simulator('agent/feature/sites/autonomy/test/chain/chain', 7, { SEEDS: '100' }),
+      simulator('mesh/raft/test/simulator/simulator', { SEEDS: '1000' }),
+      simulator('mesh/branch/test/simulation', { SEEDS: '1000' }),
+      simulator('mesh/site-log/test/simulation', { SEEDS: '500' }),
+      simulator('agent/control/test/chaos', { SKEIN_SEEDS: '30' }),
+      simulator('agent/feature/data/volumes/test/simulator/simulator', { SEEDS: '1000' }),
+      simulator('agent/feature/sites/autonomy/test/simulator/simulator', { SEEDS: '200' }),
+      simulator('agent/feature/sites/autonomy/test/chain/chain', { SEEDS: '100' }),
     ],
   },
 ]
@@ -116,8 +100,8 @@ export const longGate: readonly GatePart[] = [
 export function gateParts(isCheck: (file: string) => boolean): GatePart[] {
   const files = allParts().flatMap((part) => part.files)
   const steps = [
-    { name: 'ci:checks', minutes: 4, files: files.filter(isCheck) },
-    { name: 'ci:tests', minutes: 33, files: files.filter((file) => !isCheck(file)) },
+    { name: 'ci:checks', files: files.filter(isCheck) },
+    { name: 'ci:tests', files: files.filter((file) => !isCheck(file)) },
   ]
   return [{ name: 'ci', allowedMinutes: 43, width: 1, steps }, ...longGate]
 }

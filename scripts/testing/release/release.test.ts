@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { groups } from '../../../test/conformance/groups.ts'
 import { replaceFile, sha256 } from '../../inputs/cache.ts'
+import releases from '../../releases.json'
 import { allParts, longParts, root } from '../parts.ts'
-import { budgets, leftOut } from './budgets.ts'
 import { variablesIn } from './environment.ts'
 import { gateMinutes, gateParts, selectParts } from './gate.ts'
 import { readInputs, resultsFile } from './inputs.ts'
 import { neededReleases } from './needed-releases.ts'
-import { blockers, stepTable } from './report.ts'
+import { blockers, gateRule, rotationRule, stepTable } from './report.ts'
 import { type Result, Results } from './results.ts'
-import { rotationSteps, turns } from './rotation.ts'
+import { rotationMinutes, rotationSteps, turns } from './rotation.ts'
 import { type RunContext, runPart } from './run.ts'
 import { expectedMinutes, isLong, longStep, type Step } from './steps.ts'
 
@@ -28,17 +28,19 @@ const gate = gateParts((file) => file.startsWith('test/checks/'))
 const allSteps = [...gate.flatMap(({ steps }) => steps), ...rotationSteps()]
 const namesOf = (named: Iterable<{ name: string }>) => [...named].map(({ name }) => name)
 
-test('the parts fit their allowances, and the allowances fit four hours', () => {
-  expect(namesOf(gate.filter((part) => expectedMinutes(part.steps, part.width) > part.allowedMinutes))).toEqual([])
+test('the recorded passes fit the allowances, and the allowances fit four hours', () => {
+  const results = new Results(join(root, resultsFile))
+  expect(
+    namesOf(gate.filter((part) => expectedMinutes(part.steps, part.width, results) > part.allowedMinutes)),
+  ).toEqual([])
   expect(gate.reduce((sum, part) => sum + part.allowedMinutes, 0)).toBeLessThanOrEqual(gateMinutes)
 })
 
-test('every test is in the gate or the rotation, or is left out with a reason', () => {
+test('every test is in the gate or the rotation', () => {
   const [long, names] = [longParts(''), namesOf(allSteps)]
-  const wanted = [...allParts(), ...long.filter(({ name }) => !(name in leftOut))].flatMap(({ files }) => files)
+  const wanted = [...allParts(), ...long].flatMap(({ files }) => files)
   expect([...new Set(allSteps.flatMap(({ files }) => files))].sort()).toEqual(wanted.sort())
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
-  expect(Object.keys(budgets).filter((name) => !namesOf(long).includes(name))).toEqual([])
   for (const { name } of groups) expect(names).toContain(`test/conformance/groups:${name}`)
 })
 
@@ -73,8 +75,8 @@ test('a key depends on the product, the test and its settings, and on nothing el
     Bun.spawnSync(['git', 'init', join(folder, name)])
     return readInputs(join(folder, name)).keyOf
   }
-  const [keyOf, keyInOther, long] = [clone('one'), clone('other'), longStep('test/a', { minutes: 1 })]
-  expect(keyInOther({ ...long, minutes: 2 })).toBe(keyOf(long))
+  const [keyOf, keyInOther, long] = [clone('one'), clone('other'), longStep('test/a')]
+  expect(keyInOther(long)).toBe(keyOf(long))
   expect(keyOf({ ...long, environment: { SEEDS: '1' } })).not.toBe(keyOf(long))
   const invalidates = (step: Step) => (file: string) => {
     const before = keyOf(step)
@@ -90,7 +92,7 @@ function step(name: string, source: string): Step {
   const file = join(folder, `${name}.long.ts`)
   const imports = `import { test } from 'bun:test'\nimport { testIf } from '${root}/test/lab/conditional.ts'`
   writeFileSync(file, `${imports}\n${source}`)
-  return { name, files: [relative(root, file)], minutes: 1 }
+  return { name, files: [relative(root, file)] }
 }
 
 const passing = "test('works', () => {})"
@@ -110,7 +112,7 @@ test('a second run repeats only the steps that did not pass or have changed', as
   const skipping = step('skipping', `${passing}\ntestIf(false, 'needs a TPM')('locks', () => {})`)
   const steps = [good, step('bad', failing), skipping, step('empty', '')]
   expect((await run(steps)).skips.join()).toContain('locks (needs a TPM)')
-  expect(stepTable(steps, contextOf(steps), Date.now() + 3 * 86_400_000)).toMatch(
+  expect(stepTable(steps, gateRule, contextOf(steps), Date.now() + 3 * 86_400_000)).toMatch(
     /good +passed +[\d-]+ +3d .*\nbad +FAILED.*\nskipping +skipped.*\nempty +FAILED.*\nException in good: no image/,
   )
   expect(blockers(steps, [], contextOf(steps))).toHaveLength(3)
@@ -124,8 +126,11 @@ test('a pass does not count if its files changed during the run', async () => {
   expect(contextOf([]).results.last('edited', 'passed')).toBeUndefined()
 })
 
+/** Days count from the last release. */
+const dateOf = (day: number) => new Date(Date.parse(releases.at(-1)!.date) + day * 86_400_000).toISOString()
+
 function record(step: string, verdict: Result['verdict'], day: number, seconds = 60): void {
-  contextOf([]).results.record({ step, verdict, date: `2020-01-0${day}T00:00:00.000Z`, seconds, key: 'k' })
+  contextOf([]).results.record({ step, verdict, date: dateOf(day), seconds, key: 'k' })
 }
 
 test('the rotation starts with the oldest pass, and passes over what does not fit', () => {
@@ -133,25 +138,41 @@ test('the rotation starts with the oldest pass, and passes over what does not fi
   record('unable', 'skipped', 4)
   record('old', 'passed', 2)
   record('slow', 'passed', 1, 600)
-  const steps = ['unable', 'recent', 'old', 'slow', 'never'].map((name) => longStep(name, { minutes: 1 }))
-  const within = (seconds: number) => namesOf(turns(steps, contextOf([]).results, () => seconds))
-  expect(within(600)).toEqual(['never', 'slow', 'old', 'recent', 'unable'])
-  expect(within(60)).toEqual(['never', 'old', 'recent', 'unable'])
+  const steps = ['unable', 'recent', 'old', 'slow', 'never'].map((name) => longStep(name))
+  const within = (minutes: number) => namesOf(turns(steps, contextOf([]).results, () => minutes))
+  expect(within(10)).toEqual(['never', 'slow', 'old', 'recent', 'unable'])
+  expect(within(1)).toEqual(['never', 'old', 'recent', 'unable'])
+  expect(within(-0.1)).toEqual([])
 })
 
 test('a failure in the rotation blocks a release until a later pass', () => {
-  const blocked = () => blockers([], [longStep('rare', { minutes: 1 })], contextOf([]))
+  const blocked = () => blockers([], [longStep('rare')], contextOf([]))
   record('rare', 'failed', 2)
   record('rare', 'skipped', 3)
   // From another machine.
-  appendFileSync(join(folder, 'results.tsv'), 'rare\tpassed\t2020-01-01T00:00:00.000Z\t1\tk\n')
-  expect(blocked()).toEqual([expect.stringContaining('rare failed on 2020-01-02')])
+  appendFileSync(join(folder, 'results.tsv'), `rare\tpassed\t${dateOf(1)}\t1\tk\n`)
+  expect(blocked()).toEqual([expect.stringContaining(`rare failed on ${dateOf(2).slice(0, 10)}`)])
   expect(contextOf([]).results.validPass('rare', 'k')).toBeUndefined()
   record('rare', 'passed', 4)
   expect(blocked()).toEqual([])
 })
 
-test("a step's scale comes from its budget, and not from the caller's variables", async () => {
+test('each step of the rotation must have passed since the last release, within the time of the rotation', () => {
+  const steps = [longStep('due')]
+  const blocked = () => blockers([], steps, contextOf([]))
+  const missing = [expect.stringContaining(`due has not passed since ${releases.at(-1)!.version}`)]
+  expect(blocked()).toEqual(missing)
+  record('due', 'passed', -1)
+  expect(stepTable(steps, rotationRule, contextOf([]))).toContain(`before ${releases.at(-1)!.version}`)
+  record('due', 'skipped', 1)
+  expect(blocked()).toEqual(missing)
+  record('due', 'passed', 2, rotationMinutes * 60)
+  expect(blocked()).toEqual([])
+  record('due', 'passed', 3, rotationMinutes * 60 + 1)
+  expect(blocked()).toEqual([expect.stringContaining(`the rotation takes ${rotationMinutes + 1} minutes`)])
+})
+
+test("a step's scale comes from its definition, and not from the caller's variables", async () => {
   const scales = { SKEIN_PATTERN: 'one', MINUTES: '1', LAPS: '1', FIRST_SEED: '9' }
   const variables = { ...scales, SKEIN_DEBIAN_MIRROR: 'file:/mirror' }
   // The Raft simulator's helper reads FIRST_SEED.
@@ -188,7 +209,9 @@ test('an interruption keeps the passes of the finished steps', async () => {
   const interrupting = `process.kill(${process.pid}, 'SIGINT')\n${endless}`
   const steps = [step('finished', passing), step('running', endless), step('interrupting', interrupting)]
   expect(await run(steps).catch(String)).toContain('interrupted by SIGINT')
-  expect(stepTable(steps, contextOf(steps))).toMatch(/finished +passed.*\nrunning +no pass.*\ninterrupting +no pass/)
+  expect(stepTable(steps, gateRule, contextOf(steps))).toMatch(
+    /finished +passed.*\nrunning +no pass.*\ninterrupting +no pass/,
+  )
 })
 
 test.each<[string[], string[]]>([

@@ -40,6 +40,12 @@ export class Results {
     return pass?.key === key && !this.last(step, 'failed') ? pass : undefined
   }
 
+  /** Whether the step has passed after this time, whatever has changed since, and has not failed again. */
+  hasPassedSince(step: string, date: string): boolean {
+    const pass = this.last(step, 'passed')
+    return pass !== undefined && Date.parse(pass.date) > Date.parse(date) && !this.last(step, 'failed')
+  }
+
   record(result: Result): void {
     // Another run, or Git, may have changed the file.
     this.#read()

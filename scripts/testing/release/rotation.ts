@@ -1,20 +1,31 @@
 /** The long tests outside the release gate, and the order in which they take turns. */
 
-import { longParts } from '../parts.ts'
-import { budgets, defaultMinutes, leftOut } from './budgets.ts'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { longParts, root } from '../parts.ts'
 import { longGate } from './gate.ts'
 import type { Results } from './results.ts'
-import { longStep, type Step } from './steps.ts'
+import { longStep, recordedMinutes, type Step } from './steps.ts'
 
-/** A file of the gate is included only if it has a budget, which gives it another scale. */
+/** The limit for the sum of the recorded durations. */
+export const rotationMinutes = 12 * 60
+
+/**
+ * A line `// Rotation: a b` gives a file one step for each of these values of SKEIN_GROUP, and `default` stands for a run
+ * without it. A file of the gate is included only if it has that line.
+ */
 export function rotationSteps(): Step[] {
   const inGate = new Set(longGate.flatMap(({ steps }) => steps.flatMap(({ files }) => files)))
-  return longParts('')
-    .filter(({ name, files }) => !(name in leftOut) && (name in budgets || !inGate.has(files[0]!)))
-    .flatMap(({ name }) => {
-      const budget = budgets[name] ?? defaultMinutes
-      return (typeof budget === 'number' ? [{ minutes: budget }] : budget).map((run) => longStep(name, run))
-    })
+  return longParts('').flatMap(({ name, files: [file] }) => {
+    const line = /^\/\/ Rotation: (.+)/m.exec(readFileSync(join(root, file!), 'utf8'))
+    const groups = line?.[1]?.split(' ') ?? (inGate.has(file!) ? [] : ['default'])
+    return groups.map((group) => (group === 'default' ? longStep(name) : longStep(name, group, { SKEIN_GROUP: group })))
+  })
+}
+
+/** When a step is killed. The margin is for a slower machine, and for programs that a test builds if they are not cached. */
+export function allowedMinutes(step: Step, results: Results): number {
+  return results.last(step.name, 'passed') ? 30 + 2 * recordedMinutes(step, results) : 120
 }
 
 /** Steps without a pass are first. A skip counts as a turn, or a test that this machine cannot run would always be first. */
@@ -24,8 +35,8 @@ export function oldestFirst(steps: readonly Step[], results: Results): Step[] {
 }
 
 /** Yields the next step whenever the previous one has run. It passes over steps that are not expected to end in time. */
-export function* turns(steps: readonly Step[], results: Results, remainingSeconds: () => number): Generator<Step> {
+export function* turns(steps: readonly Step[], results: Results, remainingMinutes: () => number): Generator<Step> {
   for (const step of oldestFirst(steps, results)) {
-    if ((results.last(step.name, 'passed')?.seconds ?? 60 * step.minutes) <= remainingSeconds()) yield step
+    if (recordedMinutes(step, results) <= remainingMinutes()) yield step
   }
 }

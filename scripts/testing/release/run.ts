@@ -37,12 +37,12 @@ function queueOfStep(step: Step, endMs: number, directory: string): Queue {
   const { name, files } = step
   const environment = environmentOf(step)
   if (!isLong(step)) {
-    console.log(`${name}: ${files.length} files, about ${step.minutes} min`)
+    console.log(`${name}: ${files.length} files`)
     const { jobs, width } = planRun(files).queue
     return { jobs: jobs.map((job) => ({ ...job, environment, part: withDeadline(job.part, endMs) })), width }
   }
   const logFile = join(directory, `${name.replaceAll(/[/:]/g, '_')}.log`)
-  console.log(`${name}: about ${step.minutes} min, log in ${logFile}`)
+  console.log(`${name}: log in ${logFile}`)
   const part = withDeadline({ name, files, limitMinutes: Infinity }, endMs)
   return { jobs: [{ part, files, keepsRoot: true, environment, logFile }], width: 1 }
 }
@@ -89,7 +89,7 @@ export async function runSteps(
 ): Promise<Outcome> {
   const endMs = performance.now() + allowedMinutes * 60_000
   const isAlone = width === 1 || steps.length <= 1
-  const waiting = isAlone ? [...steps] : longestFirst(steps)
+  const waiting = isAlone ? [...steps] : longestFirst(steps, context.results)
   const watch = isAlone ? undefined : new LeftoverWatch()
   const outcomes: Outcome[] = []
   const errors: unknown[] = []

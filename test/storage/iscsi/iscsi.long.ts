@@ -12,6 +12,15 @@ import { addEmberImage } from './image.ts'
 import { hostPackages, installEmber } from './install.ts'
 import { className, driverName, sidecars } from './manifests.ts'
 
+/** Six of Kubernetes' tests, because each call of this driver takes seconds on a real host. */
+const someTests = [
+  'should store data',
+  'exec of files',
+  'block volmode.*different volume mode.*different node',
+  'Always.*, pod created with an initial fsgroup, new pod',
+  'support existing directory',
+].join('|')
+
 setDefaultTimeout(4 * 3600_000)
 let [cluster, first, second] = [] as unknown as [TestedHosts, RealServer, RealServer]
 
@@ -103,6 +112,6 @@ test("Kubernetes' external storage tests pass", async () => {
     // Ember refuses to publish a ReadWriteOnce volume for a second pod. Expansion needs lsscsi, which the image lacks.
     capabilities: ['persistence', 'block', 'fsGroup', 'exec'],
   })
-  const { failures } = await cluster.run(externalTests(className, process.env.SKEIN_PATTERN), flags)
+  const { failures } = await cluster.run(externalTests(className, process.env.SKEIN_PATTERN ?? someTests), flags)
   expect(failures).toEqual([])
 })

@@ -1,3 +1,4 @@
+// Rotation: copied copied-hosts mirrored
 /**
  * Plays the manual's table of failures on real agents. SKEIN_GROUP selects the shop: `copied` (the default) on namespaces,
  * `copied-hosts` for the rows that need real hosts, or `mirrored`. SKEIN_ROWS selects rows, such as `power-cut,switch-off`.

@@ -1,3 +1,4 @@
+// Rotation: default
 import { expect, test } from 'bun:test'
 import { firstPairSeed } from './pairs.ts'
 import { timings } from './releases.ts'

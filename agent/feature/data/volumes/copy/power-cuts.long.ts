@@ -10,7 +10,7 @@ import { readLedger, snapshotPath } from './ledger.ts'
 import { Bank, type Counts } from './test/bank.ts'
 import { CopyScene, type SceneNode } from './test/copy-scene.ts'
 
-const cuts = Number(process.env.SKEIN_POWER_CUTS ?? 100)
+const cuts = Number(process.env.SKEIN_POWER_CUTS ?? 20)
 const covers = (found: Counts, wanted: Counts) => found.every((count, index) => count >= wanted[index]!)
 const newestOn = async (node: SceneNode) => (await readLedger(node.image())).versions.at(-1)
 

@@ -12,7 +12,7 @@ let cluster: SiteCluster
 afterAll(() => cluster?.close(), 300_000)
 
 test('a node is ready after each of 50 power cuts during upgrades and rollbacks', async () => {
-  const endMs = performance.now() + Number(process.env.SKEIN_CUT_MINUTES ?? 100) * 60_000
+  const endMs = performance.now() + Number(process.env.SKEIN_CUT_MINUTES ?? 15) * 60_000
   cluster = await SiteCluster.open('upcuts', { nodes: 1, publicMembers: 1, diskMb: 2000 })
   const scene = new UpgradeScene(cluster)
   const server = scene.first

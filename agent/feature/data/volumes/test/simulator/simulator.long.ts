@@ -1,3 +1,4 @@
+// Rotation: default
 import { test } from 'bun:test'
 import { simulateSeeds } from './simulation.ts'
 import { simulateSite } from './site.ts'

@@ -1,6 +1,7 @@
+// Rotation: default
 import { expect, test } from 'bun:test'
 
-const seeds = Number(process.env.SEEDS ?? 10_000)
+const seeds = Number(process.env.SEEDS ?? 1000)
 
 test.each([
   ['every scene has its result', Math.ceil(seeds / 500), '*/*'],

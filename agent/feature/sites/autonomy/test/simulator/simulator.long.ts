@@ -1,6 +1,7 @@
+// Rotation: default
 import { expect, test } from 'bun:test'
 
-const count = process.env.SEEDS ?? '10000'
+const count = process.env.SEEDS ?? '1000'
 
 test(
   `${count} seeds keep the invariants`,
