@@ -193,7 +193,7 @@ test('the ARP targets of a Site are also stored under the name that release 0.4.
 test('protect --all covers new namespaces, also those of a tenant, until they decline or it is turned off', async () => {
   await using lab = await guardedLab()
   const { client, registry, label } = lab
-  const all = (request: object, version = '0.5.1-dev') => protectAll(client, [{ name: 'b', version }], request, false)
+  const all = (request: object, version = '0.6.0-dev') => protectAll(client, [{ name: 'b', version }], request, false)
   const warnings: string[] = []
   const context = { user: { name: 'tenant', groups: [] }, warn: (text: string) => void warnings.push(text) }
   const target = { definition: registry.definitionOf(namespaces), namespace: '', context }

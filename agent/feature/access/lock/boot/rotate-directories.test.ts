@@ -202,7 +202,7 @@ describeIf(hasFscrypt, 'needs fscrypt')('rotating the key of two disks', () => {
   })
 })
 
-test('the header of an unfinished rotation by 0.5.1 gives the previous key', async () => {
+test('the header of an unfinished rotation by 0.6.0 gives the previous key', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-header-'))
   const stored = readFileSync(join(import.meta.dir, '../../../../../test/fixtures/lock/rotating-header.json'))
   mkdirSync(bootFile(directory, ''))

@@ -77,7 +77,7 @@ test('existing images stay in use until they are moved with the printed commands
   }
 })
 
-test('the link that release 0.5.1 stores is recognised', async () => {
+test('the link that release 0.6.0 stores is recognised', async () => {
   mkdirSync(places.volumes)
   mkdirSync(join(second, '.images/pvc-1.1'), { recursive: true })
   symlinkSync(`${second}/./.images`, places.volumeImages)

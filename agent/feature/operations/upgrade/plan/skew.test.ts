@@ -5,6 +5,8 @@ import { skewProblem, skippedRelease, type VersionedNode } from './skew.ts'
 test.each([
   ['0.5.0', '0.5.9', undefined],
   ['0.5.0', '0.6.3', undefined],
+  ['0.5.1-dev', '0.6.0', undefined],
+  ['0.4.0-dev', '0.6.0', '0.5'],
   ['0.7.0', '0.5.0', undefined],
   ['0.5.9', '0.7.0-dev', '0.6'],
   ['0.9.0', '0.14.0', '0.10'],
