@@ -77,6 +77,14 @@ export async function optimisedProgram(name: ProgramName): Promise<string> {
   return program
 }
 
+/** The same programs for tests, which measure nothing. They share most of their compiled packages with Kubernetes' tests. */
+export async function unoptimisedProgram(name: Exclude<ProgramName, 'etcd' | 'coredns'>): Promise<string> {
+  const program = join(folder, 'unoptimised', name)
+  if (!existsSync(program))
+    await go('build', unoptimised, '-ldflags', linking, '-o', program, `k8s.io/kubernetes/cmd/${name}`)
+  return program
+}
+
 async function buildImages(): Promise<void> {
   const fresh = `${built.images}.new`
   const programs = join(folder, 'programs')
