@@ -1,7 +1,7 @@
-// Rotation: copied copied-hosts mirrored
+// Rotation: copied copied-hosts mirrored mirrored-hosts
 /**
- * Plays the manual's table of failures on real agents. SKEIN_GROUP selects the shop: `copied` (the default) on namespaces,
- * `copied-hosts` for the rows that need real hosts, or `mirrored`. SKEIN_ROWS selects rows, such as `power-cut,switch-off`.
+ * Plays the manual's table of failures on real agents. SKEIN_GROUP selects the shop: `copied` (the default) on namespaces, or
+ * `mirrored`. With `-hosts`, it plays the rows that need a watchdog, a boot or a shutdown. SKEIN_ROWS selects rows, such as `power-cut,switch-off`.
  */
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { loadavg } from 'node:os'
@@ -17,8 +17,9 @@ setDefaultTimeout(3_600_000)
 
 type Row = keyof typeof situations
 const group = process.env.SKEIN_GROUP ?? 'copied'
-const setup: Setup = setups[group as keyof typeof setups]
-if (!setup) throw new Error(`SKEIN_GROUP must be one of ${Object.keys(setups).join(', ')}`)
+const groups: Record<string, Setup> = { ...setups, 'mirrored-hosts': setups.mirrored }
+const setup = groups[group]!
+if (!setup) throw new Error(`SKEIN_GROUP must be one of ${Object.keys(groups).join(', ')}`)
 
 /** Twice the time in which a failover begins. */
 const failoverMs = 50_000
@@ -33,8 +34,8 @@ afterAll(() => shared?.close())
 function isPlayed(row: Row): boolean {
   const scene = scenes[row]
   if (typeof scene !== 'object' || !resultsOf(situations[row])[setup.mode]) return false
-  if (group === 'copied-hosts') return scene.hosts === 'real'
-  return scene.hosts !== (setup.hasRealHosts ? 'namespaces' : 'real')
+  if (group.endsWith('-hosts')) return scene.hosts === 'real'
+  return scene.hosts === undefined || (scene.hosts === 'namespaces' && !setup.hasRealHosts)
 }
 
 /** Disposing of the result makes the cluster the arbiter again. */
