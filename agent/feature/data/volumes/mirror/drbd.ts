@@ -17,6 +17,8 @@ const metadataBytesFor = (imageBytes: number): number => (1 + Math.ceil(imageByt
 /** The metadata records its own size, so its file never grows: it is sparse, and only the part in use is allocated. */
 const metadataFileBytes = metadataBytesFor(16 * 2 ** 40)
 const defaultResyncBytesPerSecond = 100 * mebibyte
+/** A disk that hangs is never released. */
+const detachTimeoutMs = 5000
 
 const fencing = '--fencing=resource-and-stonith'
 const diskOptions = [fencing, '--on-io-error=detach', '--discard-zeroes-if-aligned=no']
@@ -124,6 +126,9 @@ export class Drbd {
   /** New I/O fails from now on, but frozen writes that had reached the local disk complete successfully. */
   async failIo(): Promise<void> {
     if (this.status()?.disk !== 'failed') await this.#setup('detach', this.minor, '--force')
+    // A forced detach returns early. With a disk, resuming begins a new generation, which would look like a split brain.
+    const endMs = performance.now() + detachTimeoutMs
+    while (this.status()?.isDetaching && performance.now() < endMs) await Bun.sleep(20)
     await this.resume()
   }
 

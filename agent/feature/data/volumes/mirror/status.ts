@@ -3,6 +3,8 @@ import type { Generations, MirrorDevice } from './decisions.ts'
 
 export interface DeviceStatus extends MirrorDevice {
   resyncPercent?: number
+  /** The disk has failed or is being detached, and DRBD can still write its metadata. */
+  isDetaching?: true
 }
 
 const disks: Record<string, MirrorDevice['disk']> = {
@@ -33,6 +35,7 @@ export function parseStatus(text: string, minor: number): DeviceStatus | undefin
     isPeerPrimary: peerRole === 'Primary',
     isPeerBehind: peerDisk === 'Outdated' || peerDisk === 'Inconsistent',
     isFrozen: io === 's',
+    ...(disk === 'Failed' && { isDetaching: true }),
     ...(link === 'resyncing' && { resyncPercent: Number(/sync'ed: {0,3}(\d{1,3})/.exec(section)?.[1] ?? 0) }),
   }
 }
