@@ -1,4 +1,4 @@
-/** A `copied` volume between two nodes. Databases, failover and power cuts are in test/storage/copied.long.ts. */
+/** A `copied` volume between two nodes. Databases and failover are in test/storage/copied.long.ts. */
 import { afterEach, expect, test } from 'bun:test'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'

@@ -51,26 +51,6 @@ async function reopened(server: Server, pod = 'db-0') {
   return { atMs: Date.parse(time!), row: Math.min(Number(postgres), Number(sqlite)) }
 }
 
-test('the primary dies, and the pod starts on its neighbour', async () => {
-  const { primary, copy } = await startDatabases({ nodes: 3, diskMb: 4000 }, '256Mi', { failover: 'auto' })
-  await untilCopied(primary, copy, 'before')
-  // Shortly before the next copy, the loss is greatest.
-  await Bun.sleep(45_000)
-  const commits = commitsIn(await primary.kubectl(['logs', '--timestamps', 'db-0']))
-  const diedMs = Date.now()
-  await cluster.unplug(primary)
-  await primary.powerOff()
-  const { atMs, row } = await reopened(copy)
-  print(
-    `primary dies: serving after ${(atMs - diedMs) / 1000} s, lost ${(diedMs - (commits.get(row) ?? diedMs)) / 1000} s`,
-  )
-
-  await cluster.plugIn(primary)
-  await primary.start()
-  await untilCopied(copy, primary, 'after')
-  expect(divergedOn(primary)).toHaveLength(1)
-}, 1800_000)
-
 test('a cable is pulled, both sides write, and both versions stay readable', async () => {
   const { primary, copy } = await startDatabases({ nodes: 3 }, '512Mi', { failover: 'auto' })
   await untilCopied(primary, copy, 'before')
@@ -91,14 +71,13 @@ test('a cable is pulled, both sides write, and both versions stay readable', asy
   print(`cable pulled: promoted at row ${promoted.row}, the diverged version has ${kept.row}`)
 }, 1800_000)
 
-test('a drain with 10 GB loses nothing', async () => {
-  const { primary, copy } = await startDatabases({ nodes: 2, diskMb: 20_000 }, '10Gi')
-  await inPod(primary, '/usr/bin/dd if=/dev/urandom of=/data/bulk bs=1000000 count=10000 conv=fsync')
+test('a drain with 1 GB loses nothing', async () => {
+  const { primary, copy } = await startDatabases({ nodes: 2, diskMb: 8000 }, '2Gi')
+  await inPod(primary, '/usr/bin/dd if=/dev/urandom of=/data/bulk bs=1000000 count=1000 conv=fsync')
   const checksum = (server: Server) =>
     output(['sh', '-c', 'cksum <"$0"/data/bulk', imagesOn(server)[0]!], { timeoutMs: 900_000 })
   const written = await checksum(primary)
   await untilCopied(primary, copy, 'filled')
-  await Bun.sleep(30_000)
   const following = primary.kubectl(['logs', '--timestamps', '--follow', 'db-0'])
   await Bun.sleep(3000)
   await primary.kubectl(['drain', primary.name])

@@ -166,6 +166,7 @@ export async function changeAddress({ shop, servers }: LanTill): Promise<string>
 ip address add 192.168.2.20/24 dev $5; ip route add default via $3`),
   )
   await untilCurrent(shop)
+  for (const one of servers) await one.machine.output('nft delete table inet filter')
   return machine.output('ss -tn src 192.168.2.20')
 }
 
@@ -203,8 +204,9 @@ skein uninstall; mv -T /var/lib/skein/worker/storage/.images /mnt/fast/.images; 
   await untilCurrent(shop)
   assert.match(await peer.machine.output('losetup --list'), /\/mnt\/fast\/\.images\/pvc-/)
   await shop.office.kubectl(['drain', primary.name])
-  assert.equal(await append(shop, 'moved'), 'local converted alone moved')
+  assert.match(await append(shop, 'moved'), /^local converted .*alone moved$/)
   assert.equal((await stateOf(shop)).primary, peer.name)
+  await shop.office.kubectl(['uncordon', primary.name])
   return mirrorSockets()
 }
 

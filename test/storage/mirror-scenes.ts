@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { LineProcess } from '../lab/line-process.ts'
 import type { RealServer } from '../lab/real-server.ts'
 import type { LanTill } from '../lab/sites/lan-till.ts'
-import { hasCopyOf, sizedClaim, storageClass } from './copied-volumes.ts'
+import { hasCopyOf, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
 import { untilSellsWithoutLoss, whileSelling } from './mirrored-sales.ts'
 
 /** The port to which a `LanTill` connects. */
@@ -90,4 +90,13 @@ export function endAgents(till: LanTill): Promise<void> {
     await untilSellsWithoutLoss(till)
     assert.deepEqual(await startTime(), before)
   })
+}
+
+/** Its volume would otherwise fail over during later scenes. */
+export async function removeDatabase({ shop }: LanTill): Promise<void> {
+  const { office } = shop
+  const name = await shop.kubectl(office, 'get', 'pvc/data-db-0', '-o', 'jsonpath={.spec.volumeName}')
+  await office.kubectl(['delete', 'namespace', 'retail', '--wait=false'])
+  await shop.until('the purge is accepted', async () => Boolean(await office.ask('volumes', 'purge', name)))
+  await shop.until('the Volume is gone', async () => (await volumesOf(office)).length === 0)
 }

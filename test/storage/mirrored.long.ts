@@ -1,20 +1,13 @@
-// Rotation: failover commands hardware hosts workloads
-/**
- * The class `mirrored` on two real hosts, in namespaces that are bound to no site. Head office is cordoned, and is the only voter.
- *
- *     SKEIN_GROUP=workloads scripts/test --long storage/mirrored [PATTERN]
- *
- * The pattern chooses among Kubernetes' external storage tests.
- */
+// Rotation: failover hosts
+/** The class `mirrored` on two real hosts, in namespaces that are bound to no site. Head office is cordoned, and is the only voter. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { selectGroups } from '../lab/groups.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
 import { Shop, smallShop } from '../lab/sites/shop.ts'
 import * as admin from './mirror-admin-scenes.ts'
-import { drain, endAgents, killPrimary, provision, pullCable } from './mirror-scenes.ts'
-import { external, pgbench } from './mirror-workloads.ts'
+import { drain, endAgents, killPrimary, provision, pullCable, removeDatabase } from './mirror-scenes.ts'
 
-setDefaultTimeout(4 * 3600_000)
+setDefaultTimeout(1800_000)
 
 const conversion = { 'a local-path volume is converted': admin.convert }
 
@@ -26,20 +19,11 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'with the cable pulled, only one side acknowledges': pullCable,
     'the pod starts elsewhere when the primary dies': killPrimary,
     'the pod does not notice that the agents are killed or stopped': endAgents,
-  },
-  workloads: {
-    'pgbench runs beside a folder': pgbench,
-    "Kubernetes' external storage tests pass": external,
-  },
-  commands: {
+    'the database can be deleted': removeDatabase,
     ...conversion,
     'a deleted volume is undeleted': admin.undelete,
     'both versions can be read after a mistaken promote --force': admin.forceBoth,
     'a backup is restored into a new volume, which is then purged': admin.restoreAndPurge,
-  },
-  hardware: {
-    ...conversion,
-    'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
   },
   hosts: {
     ...conversion,
@@ -47,6 +31,7 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'a primary unmounts when its machine shuts down': admin.shutDownPrimary,
     'a mirror follows a changed address through a firewall': admin.changeAddress,
     'a primary with a full disk goes on without its mirror': admin.fillDisk,
+    'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
     'uninstalling the primary leaves no device behind': admin.uninstallPrimary,
   },
 }

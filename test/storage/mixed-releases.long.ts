@@ -1,16 +1,15 @@
-/** Volumes during an upgrade from feature level 4. */
+/** Volumes during an upgrade from release 0.2.0, which has no replicated volumes. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
 import { failureOf } from '../lab/failure.ts'
 import { builtExecutable } from '../lab/lab.ts'
-import { commitExecutable } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
 import { append, appendingPod } from './appending-pod.ts'
 import { create, logged, sizedClaim } from './copied-volumes.ts'
 
-const lastOfLevel4 = 'be71086c'
 let old: string
 let cluster: SiteCluster
 /** The only voter, and therefore the leader. */
@@ -18,7 +17,7 @@ let n1: Server
 let n2: Server
 
 beforeAll(async () => {
-  old = await commitExecutable(lastOfLevel4)
+  old = await releaseExecutable('0.2.0')
   cluster = await SiteCluster.open('mixvol', { nodes: 2, perSite: 2, executable: old })
   await cluster.start()
   n1 = cluster.servers[0]!

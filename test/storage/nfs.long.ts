@@ -7,8 +7,8 @@ import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 
 // The kernel's client and server, both in one virtual machine.
 
-setDefaultTimeout(3600_000)
-const slowMs = 1800_000
+setDefaultTimeout(1200_000)
+const slowMs = 600_000
 const kubectl = 'kubectl --kubeconfig /root/kubeconfig'
 const nfs = { server: 'localhost', path: '/srv/share' }
 let machine: Machine
@@ -40,7 +40,6 @@ beforeAll(async () => {
     files,
     init: 'none',
     services: ['nfs-kernel-server'],
-    qemu: { processors: 2 },
   })
   await machine.boot(slowMs)
   await run(`set -e
@@ -71,7 +70,7 @@ test("a pod's own volume, on a host without mount.nfs", async () => {
 
 test('while the server is gone the node answers, and a pod is deleted', async () => {
   await run('rpc.nfsd 0')
-  await run(`${kubectl} delete pod one --timeout 900s`)
+  await run(`${kubectl} delete pod one --timeout 500s`)
   expect(await mounts()).not.toContain('vers=3')
   await run('rpc.nfsd >/dev/null 2>&1')
 })

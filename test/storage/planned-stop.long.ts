@@ -150,28 +150,31 @@ testWithOffice('the standby sells while the primary is off, although a volume wa
   }),
 )
 
-test.each(['standby', 'primary'] as const)('both are switched off for the night, and the %s opens alone', (role) =>
-  whileBothSell(async () => {
-    const roles = await untilProtected()
-    const opener = roles[role]
-    // The first to be switched off is the one that could have missed writes or given its vote away.
-    await opener.machine.run('systemctl poweroff')
-    await Bun.sleep(5000)
-    await till.servers.find((server) => server !== opener)!.machine.run('systemctl poweroff')
-    await till.shop.until('both are off', async () => till.servers.every(({ isOn }) => !isOn))
-    await opener.start()
-    await expectOrderlyShutdown(opener)
-    for (const one of [till, stock]) await untilSellsWithoutLoss(one)
-    expect((await statesOn(opener)).map(({ primary, lostWrites }) => lostWrites ?? primary)).toEqual([
-      opener.name,
-      opener.name,
-    ])
-    // A write needs the cluster's log.
-    await opener.kubectl(['create', 'configmap', `opened-by-${role}`])
-  }),
-)
+// With a head office, protection/situations.long.ts plays these nights.
+const openers = isClusterOfTwo ? (['standby', 'primary'] as const) : []
 
-test('a reboot that logind does not announce loses nothing either', async () => {
+for (const role of openers)
+  test(`both are switched off for the night, and the ${role} opens alone`, () =>
+    whileBothSell(async () => {
+      const roles = await untilProtected()
+      const opener = roles[role]
+      // The first to be switched off is the one that could have missed writes or given its vote away.
+      await opener.machine.run('systemctl poweroff')
+      await Bun.sleep(5000)
+      await till.servers.find((server) => server !== opener)!.machine.run('systemctl poweroff')
+      await till.shop.until('both are off', async () => till.servers.every(({ isOn }) => !isOn))
+      await opener.start()
+      await expectOrderlyShutdown(opener)
+      for (const one of [till, stock]) await untilSellsWithoutLoss(one)
+      expect((await statesOn(opener)).map(({ primary, lostWrites }) => lostWrites ?? primary)).toEqual([
+        opener.name,
+        opener.name,
+      ])
+      // A write needs the cluster's log.
+      await opener.kubectl(['create', 'configmap', `opened-by-${role}`])
+    }))
+
+testWithOffice('a reboot that logind does not announce loses nothing either', async () => {
   const { primary } = await untilProtected()
   await whileBothSell(
     async () =>
