@@ -1,32 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { type Control, startControl } from '../../agent/control/control.ts'
-import { parseYaml } from '../../api/codec/yaml/yaml.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
+import { type CustomObject, projects, type Response } from '../fixtures/popular-crds/projects.ts'
 import { startTestServer, type TestServer } from '../kubectl/test-server.ts'
+import { until } from '../lab/until.ts'
 
-// Definitions that people install, and kube-apiserver's answers to objects of theirs: a folder a project, with
-// `definitions.yaml`, `objects.yaml`, `refused.yaml` and `answers.json`.
-const folder = process.env.SKEIN_CUSTOM_RESOURCES ?? ''
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
-
-// biome-ignore lint/suspicious/noExplicitAny: objects of kinds that nobody here knows.
-type Any = any
-
-interface Answer {
-  definition?: string
-  file: string
-  number: number
-  kind: string
-  name: string
-  status: number
-  warnings: string[]
-  stored?: Any
-  causes?: string[]
-  message?: string
-}
 
 let t: TestServer
 let control: Control
@@ -42,37 +22,27 @@ afterAll(async () => {
   await t.stop()
 })
 
-function documentsOf(project: string, file: string): Any[] {
-  const path = join(folder, project, `${file}.yaml`)
-  if (!existsSync(path)) return []
-  const texts = readFileSync(path, 'utf8').split(/^---.*$/m)
-  return texts
-    .map((text) => parseYaml(Buffer.from(text)).value)
-    .filter((value) => value !== null && value !== undefined)
-}
-
 async function send(method: string, path: string, body?: object) {
   const headers = { 'content-type': 'application/json' }
   const response = await t.fetch(path, { method, headers, body: body && JSON.stringify(body) })
   const warnings = [...(response.headers.get('warning') ?? '').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)]
   return {
     status: response.status,
-    body: (await response.json()) as Any,
+    body: (await response.json()) as CustomObject,
     warnings: warnings.map(([, text]) => text!.replaceAll(/\\(.)/g, '$1')),
   }
 }
 
-async function define(definition: Any): Promise<void> {
+async function define(definition: CustomObject): Promise<void> {
   const made = await send('POST', definitionsPath, definition)
   expect([definition.metadata.name, made.status, made.body.message]).toEqual([definition.metadata.name, 201, undefined])
-  for (;;) {
+  await until('the CRD is established', async () => {
     const { body } = await send('GET', `${definitionsPath}/${definition.metadata.name}`)
-    if (body.status.conditions?.some((one: Any) => one.type === 'Established' && one.status === 'True')) return
-    await Bun.sleep(5)
-  }
+    return body.status.conditions?.some((one: CustomObject) => one.type === 'Established' && one.status === 'True')
+  })
 }
 
-function comparable(object: Any): Any {
+function comparable(object: CustomObject): CustomObject {
   const {
     uid: _,
     creationTimestamp: __,
@@ -87,7 +57,7 @@ function comparable(object: Any): Any {
   return { ...object, metadata }
 }
 
-async function ask(object: Any, definitions: Any[]): Promise<Any> {
+async function ask(object: CustomObject, definitions: CustomObject[]): Promise<Response> {
   const [group, version] = object.apiVersion.split('/')
   const { spec } = definitions.find(({ spec }) => spec.group === group && spec.names.kind === object.kind)
   const namespace = object.metadata.namespace ?? 'default'
@@ -96,41 +66,21 @@ async function ask(object: Any, definitions: Any[]): Promise<Any> {
   const { status, body, warnings } = await send('POST', `${path}?fieldValidation=Warn`, object)
   if (status === 201) await send('DELETE', `${path}/${object.metadata.name}`)
   if (status === 201) return { status, warnings, stored: comparable(body) }
-  const causes = (body.details?.causes ?? []).map(({ field }: Any) => field)
-  return { status, warnings, causes: [...new Set(causes)].sort(), message: body.message }
+  const causes = (body.details?.causes ?? []).map(({ field }: CustomObject) => field)
+  return { status, causes: [...new Set<string>(causes)].sort() }
 }
 
-const projects = folder === '' ? [] : readdirSync(folder).filter((name) => !name.includes('.'))
-
-test.each(projects)(
+test.each(Object.entries(projects))(
   '%s is answered as by kube-apiserver',
-  async (project) => {
-    const definitions = documentsOf(project, 'definitions')
+  async (_, { definitions, cases }) => {
     for (const definition of definitions) await define(definition)
-    const answers: Answer[] = JSON.parse(readFileSync(join(folder, project, 'answers.json'), 'utf8'))
-    const files: Record<string, Any[]> = {
-      objects: documentsOf(project, 'objects'),
-      refused: documentsOf(project, 'refused'),
-    }
-    const namespaces = new Set([...files.objects!, ...files.refused!].map(({ metadata }) => metadata.namespace))
+    const namespaces = new Set(cases.map(({ object }) => object.metadata.namespace))
     for (const name of namespaces) if (name) await send('POST', '/api/v1/namespaces', { metadata: { name } })
     const wrong: unknown[] = []
-    for (const answer of answers.filter(({ definition }) => definition === undefined)) {
-      const given = await ask(files[answer.file]![answer.number], definitions)
-      const { status, stored, causes } = answer
-      const warnings = answer.warnings.map(
-        (text) => /^299 - "(.*)"$/.exec(text)?.[1]?.replaceAll(/\\(.)/g, '$1') ?? text,
-      )
-      const wanted =
-        status === 201 ? { status, warnings, stored } : { status, warnings, causes: [...new Set(causes)].sort() }
-      // Of what was refused, warnings were not written down.
-      const { message, ...others } = given
-      const compared = status === 201 ? others : { ...others, warnings }
-      if (!Bun.deepEquals(compared, wanted)) {
-        wrong.push({ what: `${answer.file} ${answer.number} ${answer.kind} ${answer.name}`, given, wanted })
-      }
+    for (const { object, response } of cases) {
+      const given = await ask(object, definitions)
+      if (!Bun.deepEquals(given, response)) wrong.push({ object, given, wanted: response })
     }
-    if (process.env.SKEIN_SHOW) console.log(JSON.stringify(wrong, undefined, 1))
     expect(wrong).toEqual([])
     for (const { metadata } of definitions) await send('DELETE', `${definitionsPath}/${metadata.name}`)
   },
