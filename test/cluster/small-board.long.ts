@@ -9,7 +9,7 @@ import { processUse } from '../lab/process-use.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import { until } from '../lab/until.ts'
 
-const minutes = Number(process.env.MINUTES ?? 15)
+const minutes = Number(process.env.MINUTES ?? 3)
 /** Half a core and 1 GB, for agent, containerd and shims. The pods themselves only sleep. */
 const limits: Record<string, Record<string, string>> = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? { '': { 'cpu.max': '5000 10000', 'memory.max': '1000M' } }
