@@ -6,7 +6,7 @@ import { addDevicePluginImage } from './device-plugin.ts'
 
 /** Of resource.k8s.io only v1 is served, as by Kubernetes unless it is told otherwise. */
 const ofBeta = /with v1beta\d API/
-const served = 'DRA && !Feature: containsAny OffByDefault'
+const served = 'DRA && !Conformance && !Feature: containsAny OffByDefault'
 /** Their driver gives the runtime a host path in the kubelet's directory, which differs between the lab's servers. */
 const ofMetadata = 'DRA\\] metadata'
 
@@ -14,7 +14,7 @@ test(
   "Kubernetes' tests of dynamic resource allocation pass, with its test driver and its sample device plugin",
   async () => {
     // The test driver reaches its node through `hostpathplugin`.
-    await addStorageImages()
+    await addStorageImages(['hostpathplugin'])
     await addDevicePluginImage()
     const cluster = await TestedCluster.open('devices', 2)
     try {
@@ -41,7 +41,7 @@ test(
 test(
   "a driver's device metadata reaches the containers",
   async () => {
-    await addStorageImages()
+    await addStorageImages(['hostpathplugin'])
     const cluster = await TestedCluster.open('metadata', 1)
     try {
       const kubelet = join(cluster.servers[0]!.dataDirectory, 'worker/kubelet')

@@ -12,13 +12,14 @@ import { expectTests } from './run.ts'
 const pattern = process.env.SKEIN_PATTERN
 const selected = selectGroups(groups)
 const reports: TestReport[] = []
+const sidecars = ['provisioner', 'attacher', 'resizer', 'snapshotter', 'node-driver-registrar']
+const csiPrograms = ['hostpathplugin', 'livenessprobe', ...sidecars.map((name) => `csi-${name}`)]
 const hours = 3600_000
 let cluster: TestedCluster
 
 beforeAll(async () => {
   await build()
-  // The storage images take long to build. The test driver of devices needs them too, for `hostpathplugin`.
-  if (selected.some(({ name }) => name !== 'node-serial')) await addStorageImages()
+  if (selected.some(({ name }) => name === 'volumes')) await addStorageImages(csiPrograms)
   cluster = await TestedCluster.open('groups', 3)
   for (const [pattern, why] of Object.entries(excused)) console.log(`left out: ${pattern}: ${why}`)
 }, 4 * hours)

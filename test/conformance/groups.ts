@@ -1,7 +1,7 @@
 /** Kubernetes' tests beyond those of conformance that need no cloud. Those of CSI, devices and autoscalers have files of their own. */
 import type { TestChoice } from './run.ts'
 
-const usual = '!Conformance && !Disruptive && !Flaky'
+const usual = '!Conformance && !Disruptive && !Flaky && !DRA'
 const ofNodes = [
   'InPlacePodVerticalScaling',
   'PodLevelResources',
@@ -10,7 +10,7 @@ const ofNodes = [
   'UserNamespacesSupport',
   'RuntimeHandler',
 ]
-const node = `${usual} && sig-node && !DRA && Feature: isSubsetOf {${ofNodes}}`
+const node = `${usual} && sig-node && Feature: isSubsetOf {${ofNodes}}`
 const ordinary = '!Serial && !Slow && Feature: isEmpty'
 
 export const groups: Omit<TestChoice, 'focus'>[] = [
