@@ -1,7 +1,6 @@
-/** Three servers on a plain switch, and a client there that knows nothing of them. Prints how long addresses are away. */
+/** Three servers on a plain switch, and a client there that knows nothing of them. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rename } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { PoolList } from '../../agent/feature/network/load-balancer/rpc.ts'
 import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { Host } from '../lab/host.ts'
@@ -56,16 +55,15 @@ async function allAnswer(): Promise<void> {
   await until('the API', () => kubectl(['get', 'nodes', '--request-timeout=5s']).then(Boolean, () => false))
 }
 
-async function whileKnocking(what: string, action: () => Promise<unknown>): Promise<void> {
-  console.log(what)
-  const targets = [`${api}:6443`, `${spread}:80`, `${local}:80`, `[${six}]:80`]
-  const command = ['nice', '-n', '-15', process.execPath, join(import.meta.dir, '../lab/knocker.ts'), ...targets]
-  const knocker = Bun.spawn(client.command(command), { stdin: 'pipe', stderr: 'inherit' })
-  await knocker.stdout.getReader().read()
-  await action()
+/** The pause gives a wrong second announcement the time to show. */
+async function allAnswerAfter(action: Promise<unknown>): Promise<void> {
+  await action
   await Promise.all([allAnswer(), Bun.sleep(4000)])
-  await knocker.stdin.end()
-  await knocker.exited
+}
+
+async function cutOffAndReturn(server: Server): Promise<void> {
+  await allAnswerAfter(plug(server, 'down'))
+  await allAnswerAfter(plug(server, 'up'))
 }
 
 beforeAll(async () => {
@@ -119,13 +117,11 @@ test('services are reached as they ask', async () => {
   expect(await get(guarded)).toBe('')
   expect(await get(guarded, await (await lab.segment()).networkHost('friend', theSwitch, 7, 98))).toStartWith('s')
   expect(await kubectl(['describe', 'service', 'single'])).toContain(`node s2 announces ${single}`)
-  console.log(await servers[1]!.ask('pool', 'list'))
 })
 
 test('each server is cut off in turn, and comes back', async () => {
   for (const server of servers) {
-    await whileKnocking(`${server.name} is cut off`, () => plug(server, 'down'))
-    await whileKnocking(`${server.name} is back`, () => plug(server, 'up'))
+    await cutOffAndReturn(server)
     await untilEqual('all pods answer', () => nodesAnswering(spread), ['s1', 's2', 's3'])
   }
   for (const server of servers) expect((await server.status())!.remarks?.join() ?? '').not.toContain('the device')
@@ -147,28 +143,24 @@ while not select.select([sys.stdin], [], [], 0)[0]:
         if runs[address] == 3: print(address, flush=True)
 print('done')`
 
-test('nodes of 0.5.0 and of this release never announce an address together, also after a rollback', async () => {
-  const [old, current] = [await releaseExecutable('0.5.0'), `${servers[0]!.executable}.current`]
+test('nodes of the last release and of this one never announce an address together, also after a rollback', async () => {
+  const [old, current] = [await releaseExecutable(), `${servers[0]!.executable}.current`]
   await copyFile(servers[0]!.executable, current)
   const watcher = Bun.spawn(client.command(['python3', '-c', arpWatcher, api, spread, local, sticky, near]), {
     stdin: 'pipe',
     stderr: 'inherit',
   })
-  const restart = (server: Server, executable: string) =>
-    whileKnocking(`${server.name} restarts as ${executable === old ? '0.5.0' : 'this release'}`, async () => {
-      await server.end('SIGTERM')
-      await copyFile(executable, `${server.executable}.next`)
-      await rename(`${server.executable}.next`, server.executable)
-      await server.up()
-    })
+  const restart = async (server: Server, executable: string) => {
+    await server.end('SIGTERM')
+    await copyFile(executable, `${server.executable}.next`)
+    await rename(`${server.executable}.next`, server.executable)
+    await allAnswerAfter(server.up())
+  }
   const first = (await holderOf(spread))!
   const second = servers.find((server) => server !== first)!
   await restart(first, old)
   await restart(second, old)
-  for (const server of servers) {
-    await whileKnocking(`${server.name} is cut off`, () => plug(server, 'down'))
-    await whileKnocking(`${server.name} is back`, () => plug(server, 'up'))
-  }
+  for (const server of servers) await cutOffAndReturn(server)
   await restart(first, current)
   await restart(second, current)
   await watcher.stdin.end()
@@ -178,9 +170,9 @@ test('nodes of 0.5.0 and of this release never announce an address together, als
 test("an agent that stops hands over the API's address; the last server has them all, without a majority", async () => {
   const stopped = (await holderOf(api))!
   const [dying, last] = servers.filter((server) => server !== stopped) as [Server, Server]
-  await whileKnocking(`the agent of ${stopped.name} stops`, () => stopped.end('SIGTERM'))
+  await allAnswerAfter(stopped.end('SIGTERM'))
   expect(await holderOf(api, last)).not.toBe(stopped)
-  await whileKnocking(`${dying.name} loses its power`, () => plug(dying, 'down').then(() => dying.powerOff()))
+  await allAnswerAfter(plug(dying, 'down').then(() => dying.powerOff()))
   // The stopped agent's pool addresses move only when its rules count as outdated.
   for (const address of [api, spread, six])
     await untilEqual(address, async () => (await holderOf(address, last))?.name, last.name)

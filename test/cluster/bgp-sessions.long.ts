@@ -1,10 +1,9 @@
-/** Other kinds of session, in a dual-stack cluster with a second site. Prints the idle traffic to that site. */
+/** Other kinds of session, in a dual-stack cluster with a second site. */
 import { afterAll, afterEach, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { nextHops, nodeAsn, type Router, startBird } from '../lab/bgp/routers.ts'
 import { balanced, RoutedSite, routerAddress } from '../lab/bgp/site.ts'
 import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
-import type { Server } from '../lab/server.ts'
 import { tellingPods } from '../lab/telling-pods.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -14,7 +13,6 @@ const [four, six] = ['203.0.113.1', '2001:db8::1']
 const nearRouter = ['--node-selector', 'kubernetes.io/hostname=s1']
 let lab: Lab
 let site: RoutedSite
-let far: Server
 let router: Router | undefined
 
 const hasBfd = () => until('BFD', async () => (await site.sessions())[0]?.bfd === 'up')
@@ -24,7 +22,7 @@ beforeAll(async () => {
   site = await RoutedSite.create(lab, 1, {
     flags: ['--cluster-cidr', '10.42.0.0/16,fd10:42::/48', '--service-cidr', '10.43.0.0/16,fd10:43::/112'],
   })
-  far = await lab.publicServer('far', 50, { flags: ['--dht', 'none'], images: [] })
+  const far = await lab.publicServer('far', 50, { flags: ['--dht', 'none'], images: [] })
   await far.host.output(['ip', 'route', 'replace', 'default', 'via', '51.10.0.7'])
   await site.first.up()
   await far.up(['--join', await site.first.token()])
@@ -98,25 +96,4 @@ test('multihop eBGP with BFD and any external AS number', async () => {
   await until('the route', async () =>
     (await router!.describe(`${four}/32`).catch(String)).includes('next_hop: 192.168.7.11'),
   )
-})
-
-test('idle traffic between the sites', async () => {
-  const bytes = async (): Promise<number> => {
-    const [{ stats64 }] = JSON.parse(await far.host.output(['ip', '-j', '-s', 'link', 'show', 'wan']))
-    return stats64.rx.bytes + stats64.tx.bytes
-  }
-  const measure = async (what: string) => {
-    await Bun.sleep(30_000)
-    const before = await bytes()
-    await Bun.sleep(120_000)
-    console.log(`${what}: ${(await bytes()) - before} bytes in 2 minutes`)
-  }
-  // The tunnel that the nodes opened at their start becomes idle first.
-  await Bun.sleep(90_000)
-  await measure('without BGP')
-  router = await startBird(site.routerOptions(true))
-  await site.addPeer(routerAddress, '--bfd', ...nearRouter)
-  await site.first.ask('bgp', 'add', 'absent', '192.168.7.77', '--asn=1', '--peer-asn=2', ...nearRouter)
-  await measure('with one working and one failing session')
-  console.log(await far.ask('bgp', 'list'))
 })

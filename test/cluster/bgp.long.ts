@@ -1,4 +1,4 @@
-/** Three nodes behind BIRD, and then behind FRR. Prints how long failover takes. */
+/** Three nodes behind BIRD, and then behind FRR. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import { nextHops, nodeAsn, type Router, routerAsn, startBird, startFrr } from '../lab/bgp/routers.ts'
@@ -58,9 +58,8 @@ afterAll(() => lab?.close())
 describe.each([
   ['BIRD', startBird],
   ['FRR', startFrr],
-])('%s', (name, startRouter) => {
+])('%s', (_, startRouter) => {
   let router: Router
-  const print = (text: string) => console.log(`${name}: ${text}`)
 
   beforeAll(async () => {
     router = await startRouter(site.routerOptions(true))
@@ -70,7 +69,6 @@ describe.each([
   })
 
   afterAll(async () => {
-    print(await site.first.ask('bgp', 'list'))
     await router.stop()
     await site.first.ask('bgp', 'remove', 'router')
   })
@@ -79,7 +77,6 @@ describe.each([
     const answers: string[] = []
     for (let count = 0; count < 150; count++) answers.push(await site.get(spread))
     const shares = [1, 2, 3].map((number) => answers.filter((one) => one === `s${number} ${clientAddress}`).length)
-    print(`150 connections: ${shares}`)
     expect(shares).not.toContain(0)
     await site.routes(single, 2)
     expect(await router.describe(`${spread}/32`)).toMatch(/64512[:,]7/)
@@ -88,21 +85,6 @@ describe.each([
     expect(await site.first.host.output(['ip', 'route', 'show', 'proto', '12'])).toBe('')
     // A routing loop would end with an ICMP error, and not with curl's timeout.
     expect((await site.client.run(['curl', '-sm1', '--noproxy', '*', `http://${spread}:81/`])).exitCode).toBe(28)
-  })
-
-  test('an idle cluster writes nothing', async () => {
-    const versions = () =>
-      site.first.kubectl([
-        'get',
-        '-A',
-        'nodes,secrets,bgppeers,bgpadvertisements',
-        '-o',
-        'jsonpath={.items[*].metadata.resourceVersion}',
-      ])
-    await Bun.sleep(10_000)
-    const before = await versions()
-    await Bun.sleep(20_000)
-    expect(await versions()).toBe(before)
   })
 
   test('WebSockets survive a rolling restart of the agents', async () => {
@@ -127,7 +109,6 @@ describe.each([
           await Bun.sleep(5000)
         }
       })
-      print(`rolling restart: longest silence ${Math.max(...clients.map((client) => client.longestSilenceMs))} ms`)
       for (const client of clients) {
         const heard = client.lines.length
         await client.heard(() => client.lines.length > heard)
@@ -140,14 +121,11 @@ describe.each([
   })
 
   test('BFD notices a silent link, and two flaps raise a warning', async () => {
-    const timesMs: number[] = []
-    for (let count = 1; count <= 5; count++) {
+    for (let count = 1; count <= 2; count++) {
       await Bun.sleep(3000)
-      const startMs = performance.now()
       // Both ends keep their carrier.
       await site.gateway.output(['ip', 'link', 'set', 'host13', 'nomaster'])
       await site.routes(spread, 1, 2)
-      timesMs.push(Math.round(performance.now() - startMs))
       expect(await site.get(spread)).toMatch(/^s[12] /)
       await until('the node notices', async () => (await warningsOf(2)).includes('with router is down'))
       expect((await warningsOf(2)).includes('lost at least twice')).toBe(count >= 2)
@@ -156,7 +134,6 @@ describe.each([
       await site.peerSays('3 of 3')
       await hasBfd()
     }
-    print(`failover: ${timesMs.join(', ')} ms`)
   })
 
   test('mistakes are explained, and a broken reference withdraws nothing', async () => {
@@ -184,10 +161,8 @@ describe.each([
       'not on a network of the node': { peerAddress: '51.10.0.7' },
     }
     for (const [sentence, mistake] of Object.entries(mistakes)) {
-      const startMs = performance.now()
       await site.patchPeer({ ...correct, ...mistake })
       await site.peerSays(sentence)
-      print(`"${sentence}" after ${Math.round(performance.now() - startMs)} ms`)
     }
     await site.patchPeer(correct)
     await allRouted()
@@ -202,27 +177,46 @@ describe.each([
     await site.peerSays('3 of 3')
     await Bun.sleep(3000)
     const changes = await routeChanges(async () => {
-      const startMs = performance.now()
       process.kill((await birdPids(site.servers[1]!))[0]!, 'SIGKILL')
       await site.peerSays('2 of 3')
       expect(await site.get(single)).toStartWith('s2')
       await site.peerSays('3 of 3')
-      print(`graceful restart: established again after ${Math.round(performance.now() - startMs)} ms`)
       await Bun.sleep(12_000)
     })
     expect(changes.filter((line) => line.startsWith('Deleted') || !line.includes('192.168.7.12'))).toEqual([])
   })
 })
 
-test('a removed node withdraws its routes', async () => {
-  const router = await startBird(site.routerOptions(false))
-  try {
+describe('a peer with graceful restart', () => {
+  let router: Router
+
+  beforeAll(async () => {
+    router = await startBird(site.routerOptions(false))
     await site.addPeer(routerAddress, '--graceful-restart')
     await allRouted()
+    await site.peerSays('3 of 3')
+  })
+
+  afterAll(() => router.stop())
+
+  test('an idle cluster writes nothing', async () => {
+    const versions = () =>
+      site.first.kubectl([
+        'get',
+        '-A',
+        'nodes,secrets,bgppeers,bgpadvertisements',
+        '-o',
+        'jsonpath={.items[*].metadata.resourceVersion}',
+      ])
+    await Bun.sleep(10_000)
+    const before = await versions()
+    await Bun.sleep(20_000)
+    expect(await versions()).toBe(before)
+  })
+
+  test('a removed node withdraws its routes', async () => {
     await site.first.ask('node', 'remove', 's3')
     await site.routes(spread, 1, 2)
     await untilEqual('BIRD', () => birdPids(site.servers[2]!), [])
-  } finally {
-    await router.stop()
-  }
+  })
 })

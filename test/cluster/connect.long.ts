@@ -1,4 +1,4 @@
-/** A laptop behind a random NAT, and three servers: speed, limits, failures and revocation. It prints its measurements. */
+/** A laptop behind a random NAT, and three servers: limits, failures and revocation. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import { limits } from '../../agent/feature/network/connect/server/usage.ts'
@@ -22,17 +22,10 @@ const shell = async (script: string) => (await laptop.run(['env', 'no_proxy=*', 
 const served = () => untilEqual('the Service', () => laptop.status(`http://${name}`), 200)
 const session = () => client.events.findLast(({ event }) => event === 'connected')!
 
-async function timed(what: string, action: () => Promise<unknown>): Promise<void> {
-  const startMs = performance.now()
-  await action()
-  console.log(`${what}: ${Math.round(performance.now() - startMs)} ms (${session().node}, ${session().path})`)
-}
-
 async function download(): Promise<void> {
   const file = join(laptop.directory, 'large')
-  const speed = await shell(`curl -s -o ${file} -w '%{speed_download}' ${name}/large`)
+  await shell(`curl -s -o ${file} ${name}/large`)
   expect(await shell(`md5sum <${file}`)).toBe(await shell(`curl -s ${name}`))
-  console.log(`download: ${Math.round(Number(speed) / 1e6)} MB/s (${session().node}, ${session().path})`)
 }
 
 beforeAll(async () => {
@@ -41,7 +34,7 @@ beforeAll(async () => {
   const site = await (await cluster.lab.segment()).site('laptop', 7, 'random')
   router = site.router
   laptop = await Laptop.open(site.host, join(s3.directory, 'laptop'), '192.168.7.1')
-  const script = 'cd /tmp; head -c 50000000 /dev/urandom >large; md5sum <large >index.html; httpd; nc -ll -p 7 -e cat'
+  const script = 'cd /tmp; head -c 20000000 /dev/urandom >large; md5sum <large >index.html; httpd; nc -ll -p 7 -e cat'
   await s3.kubectl([
     'run',
     'web',
@@ -60,9 +53,7 @@ beforeAll(async () => {
   await kubectl('wait --for=condition=Ready pod/web --timeout=120s')
   const profile = join(laptop.directory, 'alice')
   await s3.ask('connect', 'add', 'alice', '--out', profile, '--group', 'staff')
-  await timed('connect', async () => {
-    client = await laptop.connect(profile)
-  })
+  client = await laptop.connect(profile)
   await served()
 })
 
@@ -75,12 +66,10 @@ test('data arrives whole in both directions, and after a half-close', async () =
   await download()
   const echo = `${process.execPath} -e 'process.stdin.pipe(net.connect(7, "${name}")).pipe(process.stdout)'`
   expect(await shell(`${echo} <${laptop.directory}/large | md5sum`)).toBe(await shell(`curl -s ${name}`))
-  expect(await shell(`for i in $(seq 50); do echo x | ${echo}; done | wc -l`)).toBe('50')
-  const times = (
-    await shell(`for i in $(seq 300); do curl -s -o /dev/null -w '%{http_code} %{time_total}\n' ${name}; done | sort`)
-  ).split('\n')
-  expect(times.filter((line) => !line.startsWith('200'))).toEqual([])
-  console.log(`lookup, connection and request: median ${times[150]!.slice(4)} s`)
+  expect(await shell(`for i in $(seq 20); do echo x | ${echo}; done | wc -l`)).toBe('20')
+  expect(await shell(`for i in $(seq 200); do curl -s -o /dev/null -w '%{http_code}\n' ${name}; done | sort -u`)).toBe(
+    '200',
+  )
 })
 
 test("other names go to the laptop's own name server, also from the same port", async () => {
@@ -138,12 +127,8 @@ test('a connection over the limit is refused, with a warning', async () => {
 })
 
 test('an idle session stays open', async () => {
-  const bytes = async () => Number(await shell(`awk '/eth0/ { print $2 + $10 }' /proc/net/dev`))
-  const [before, events] = [await bytes(), client.events.length]
+  const events = client.events.length
   await Bun.sleep(40_000)
-  console.log(
-    `idle: ${Math.round(((await bytes()) - before) / 40)} bytes/s, ${await shell(`grep VmRSS /proc/${client.child.pid}/status`)}`,
-  )
   expect(client.events).toHaveLength(events)
 })
 
@@ -154,29 +139,27 @@ test('it reconnects after sleeping and waking up in another network', async () =
   await segment.readdress(laptop.host, 7, 9)
   await segment.restartRouter(router, 17)
   client.child.kill('SIGCONT')
-  await timed('after sleep', served)
+  await served()
 })
 
 test('it moves to a node behind NAT when its node dies', async () => {
   const node = cluster.servers.find((one) => one.name === session().node)!
   expect(node).not.toBe(s3)
   await node.end('SIGKILL')
-  await timed(`after the death of ${node.name}`, served)
+  await served()
   await download()
   await node.up()
 })
 
 test('it uses a WebSocket where UDP is blocked', async () => {
   await (await cluster.lab.segment()).blockUdp(router)
-  await timed('after UDP was blocked', served)
+  await served()
   expect(session().path).toBe('websocket')
   await download()
 })
 
 test('a revocation on another node ends the open connection', async () => {
   const echo = await laptop.openEcho(name)
-  const revoked = s3.ask('user', 'revoke', 'alice')
-  await timed('from the start of skein user revoke to the reset', () => echo.exited)
-  await revoked
+  await s3.ask('user', 'revoke', 'alice')
   expect([await echo.exited, await client.child.exited]).toEqual([1, 1])
 })

@@ -2,7 +2,6 @@ import { afterAll, beforeAll, expect, test } from 'bun:test'
 import type { Host } from '../lab/host.ts'
 import { addIpv6, FamilyPods, familyFlags, transportOf, useOnlyIpv6 } from '../lab/ip-families.ts'
 import { Lab } from '../lab/lab.ts'
-import { compareFamilies } from '../lab/pod-throughput.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -41,14 +40,13 @@ afterAll(() => lab.close(), 300_000)
 
 test('a route carries both families over an IPv4 network, also while the agent is down', async () => {
   await expectTransport(s1, s2, 'route')
-  console.log(`route: ${await compareFamilies(pods, s1, s2)}`)
   await s2.end('SIGTERM')
   await pods.untilReaches(s1, s2, 'IPv6')
   await s2.up()
 }, 300_000)
 
 test("a new pod's first IPv6 connection works", async () => {
-  const wget = `busybox time busybox wget -qO- http://[${pods.address(s2, 'IPv6')}]:8080/`
+  const wget = `busybox wget -qO- http://[${pods.address(s2, 'IPv6')}]:8080/`
   await s1.kubectl([
     'run',
     'first',
@@ -61,7 +59,6 @@ test("a new pod's first IPv6 connection works", async () => {
     wget,
   ])
   await s1.kubectl(['wait', '--for=jsonpath={.status.phase}=Succeeded', 'pod/first', '--timeout=100s'])
-  console.log(await s1.kubectl(['logs', 'first']))
 }, 300_000)
 
 test('VXLAN takes over if the network drops IPv6', async () => {
@@ -71,7 +68,6 @@ test('VXLAN takes over if the network drops IPv6', async () => {
   await s2.host.output(['sysctl', '-qw', 'net.ipv6.conf.eth0.disable_ipv6=1'])
   await router.output(['nft', 'delete table bridge lan'])
   await expectTransport(s1, s2, 'VXLAN')
-  console.log(`VXLAN: ${await compareFamilies(pods, s1, s2)}`)
 }, 300_000)
 
 test("pods pass the host's IPv6 firewall, and a rule that blocks them is reported", async () => {

@@ -5,7 +5,6 @@ import { FamilyPods, transportOf } from '../lab/ip-families.ts'
 import { Lab } from '../lab/lab.ts'
 import { MainJob, mainJob, mainJobOutage } from '../lab/main-job.ts'
 import { startAnew, wipe } from '../lab/pod-paths.ts'
-import { compareFamilies } from '../lab/pod-throughput.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -26,9 +25,7 @@ afterAll(async () => {
 
 test('three servers, two behind NAT, become dual stack while people chat', async () => {
   for (const client of job.clients) client.events.length = 0
-  const beginMs = performance.now()
-  console.log(await server(2).ask('ipv6', 'enable'))
-  console.log(`enabled in ${Math.round(performance.now() - beginMs)} ms`)
+  await server(2).ask('ipv6', 'enable')
   pods = await FamilyPods.deploy(server(1), 'web')
   for (const family of ['IPv4', 'IPv6'] as const) await pods.untilAllReach(job.servers, family)
   for (const client of job.clients) {
@@ -39,14 +36,13 @@ test('three servers, two behind NAT, become dual stack while people chat', async
       expect(numbers()).toEqual(numbers().map((_, index) => numbers()[0]! + index))
     }
     expect(client.closes).toBe(0)
-    console.log(`${client.name}: ${client.lines.length} lines, longest silence ${client.longestSilenceMs} ms`)
   }
   await job.close()
 }, 600_000)
 
 test('the tunnel carries both families', async () => {
   await untilEqual('the transport', () => transportOf(server(2), server(3)), 'tunnel')
-  console.log(`tunnel: ${await compareFamilies(pods, server(2), server(3))}`)
+  for (const family of ['IPv4', 'IPv6'] as const) await pods.untilAllReach([server(2), server(3)], family)
 }, 600_000)
 
 test.each([1400, 1280])(

@@ -1,4 +1,4 @@
-/** A public full peer, and a shop of two edge nodes that start without images. It prints the replacement time. */
+/** A public full peer, and a shop of two edge nodes that start without images. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile, rm } from 'node:fs/promises'
 import { edgeTaint, silentEdgesAnnotation } from '../../api/object/edge-node.ts'
@@ -10,7 +10,7 @@ import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
 setDefaultTimeout(400_000)
-const oldRelease = await releaseExecutable('0.3.0')
+const oldRelease = await releaseExecutable()
 const address = '192.168.2.240'
 let lab: Lab
 let router: Host
@@ -66,18 +66,14 @@ test("a pod gets the peer's imported image, and responds at a pool address", asy
 })
 
 test('its pod is replaced next door after a power cut', async () => {
-  const startMs = performance.now()
-  const print = (what: string) => console.log(`${what} after ${((performance.now() - startMs) / 1000).toFixed(1)} s`)
   await left.host.output(['ip', 'link', 'set', 'eth0', 'down'])
   await left.powerOff()
   await hub.kubectl(['wait', 'node/left', '--for=condition=Ready=Unknown', '--timeout=90s'], { timeoutMs: 100_000 })
-  print('NotReady')
   await until('the till responds again', async () => (await served()) !== '', 60_000)
-  print('serving again, with the download of the image,')
   expect(await verdicts()).toMatch(/left +dead .* right/)
 })
 
-test('a false report is refuted, also by an edge node of release 0.3.0', async () => {
+test('a false report is refuted, also by an edge node of the last release', async () => {
   const pod = await served()
   await right.end('SIGTERM')
   await rm(right.executable)

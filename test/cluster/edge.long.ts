@@ -1,4 +1,4 @@
-/** Two public peers, and one peer and three edge nodes behind NAT. It prints the times and the idle traffic. */
+/** Two public peers, and one peer and three edge nodes behind NAT. It prints the idle traffic. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFile } from 'node:fs/promises'
 import { runWebPods, secretOf, untilReached } from '../lab/edge/workload.ts'
@@ -20,12 +20,6 @@ const uplinkOf = async (edge: Server) => (await edge.status())?.edge
 const readyCondition = (admin: Server, field: string, ...nodes: string[]) =>
   admin.kubectl(['get', 'node', ...nodes, '-o', `jsonpath={..conditions[?(@.type=="Ready")].${field}}`])
 
-async function timed(what: string, done: Promise<unknown>): Promise<void> {
-  const startMs = performance.now()
-  await done
-  console.log(`${what}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`)
-}
-
 beforeAll(async () => {
   lab = await Lab.forTest('edges')
   const equipment = { images: ['busybox'] }
@@ -43,7 +37,7 @@ beforeAll(async () => {
   await hub.up()
   for (const server of [office, shop, till, kiosk, van]) {
     await server.start(['--join', await hub.token(...([office, shop].includes(server) ? [] : ['--edge']))])
-    await timed(`${server.name} joins`, server.ready())
+    await server.ready()
     await copyFile(hub.kubeconfig, server.kubeconfig)
   }
   await runWebPods(hub, 'shop', 'till', 'kiosk', 'van')
@@ -52,14 +46,18 @@ beforeAll(async () => {
 afterAll(() => lab.close())
 
 test('an idle edge node uses little traffic', async () => {
-  await Bun.sleep(200_000)
+  // A link stays open for two minutes after its last use.
+  await Bun.sleep(140_000)
   for (const router of routers.values()) await resetUplinkMeter(router)
-  await Bun.sleep(120_000)
+  await Bun.sleep(60_000)
   for (const [server, router] of routers) {
     const { bytes, flows } = await readUplinkMeter(router)
     const memory = /RssAnon.*/.exec(await Bun.file(`/proc/${server.pid}/status`).text())?.[0]
-    console.log(`${server.name}: ${((bytes * 720) / 1e6).toFixed(1)} MB per day, ${memory}`, JSON.stringify([...flows]))
-    if (server === kiosk) expect(bytes * 720).toBeLessThan(5e6)
+    console.log(
+      `${server.name}: ${((bytes * 1440) / 1e6).toFixed(1)} MB per day, ${memory}`,
+      JSON.stringify([...flows]),
+    )
+    if (server === kiosk) expect(bytes * 1440).toBeLessThan(5e6)
   }
 })
 
@@ -75,16 +73,14 @@ test('all pods reach each other, and an edge node uses the peer and the site bes
 test('edge nodes stay Ready when an uplink dies, and when the leader dies', async () => {
   const since = () => readyCondition(kiosk, 'lastTransitionTime', 'till', 'kiosk', 'van')
   const before = await since()
-  for (const choose of [
-    async () => (await uplinkOf(kiosk))?.uplink,
-    async () => (await hub.status())?.quorum?.leader,
-  ]) {
-    const name = await choose()
+  const uplink = (await uplinkOf(kiosk))!.uplink
+  // One death covers both cases if the uplink leads.
+  for (const name of new Set([(await hub.status())!.quorum!.leader, uplink])) {
     const dead = [hub, office, shop].find((server) => server.name === name)!
     await dead.end('SIGKILL')
     const hasMoved = async () =>
       (await Promise.all([till, kiosk, van].map(uplinkOf))).every((one) => one?.hasQuorum && one.uplink !== name)
-    await timed(`all uplinks work without ${name}`, until('other uplinks', hasMoved))
+    await until('other uplinks', hasMoved)
     await Bun.sleep(60_000)
     expect(await since()).toBe(before)
     await dead.start()
@@ -98,10 +94,7 @@ test("a cut-off site's peer and edge node keep serving each other's Services", a
   const addresses = { till: await addressOf('till'), shop: await addressOf('shop') }
   await untilReached(shop, 'till', 'shop')
   await routers.get(shop)!.output(['ip', 'link', 'set', 'wan', 'down'])
-  await timed(
-    'till is not Ready',
-    untilEqual('till is not Ready', () => readyCondition(hub, 'status', 'till').catch(String), 'Unknown'),
-  )
+  await untilEqual('till is not Ready', () => readyCondition(hub, 'status', 'till').catch(String), 'Unknown')
   await until('the peers warn', async () => JSON.stringify(await hub.status()).includes('edge-silent'))
   await till.powerOff()
   await till.start()
@@ -111,11 +104,10 @@ test("a cut-off site's peer and edge node keep serving each other's Services", a
     [shop, 'till'],
   ] as const) {
     const request = async () => (await from.host.run(['curl', '-s', '--noproxy', '*', '-m', '1', addresses[to]])).stdout
-    await timed(`${from.name} reaches ${to} after the reboot`, untilEqual(to, request, secretOf(to)))
+    await untilEqual(`${from.name} reaches ${to} after the reboot`, request, secretOf(to))
   }
-  console.log((await shop.status())?.autonomy)
   await routers.get(shop)!.output(['ip', 'link', 'set', 'wan', 'up'])
-  await timed('till is back', untilReached(hub, 'kiosk', 'till'))
+  await untilReached(hub, 'kiosk', 'till')
 })
 
 test('an upgrade reaches the edge nodes', async () => {

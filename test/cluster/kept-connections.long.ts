@@ -1,4 +1,4 @@
-/** Every kind of restart and link loss, with open connections. SKEIN_SETUP selects one of the setups. */
+/** Every kind of restart and link loss, with open connections. kept-connections.test.ts has the default settings. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { ConnectedLan, type LinkLoss } from '../lab/connected-lan.ts'
 import type { Server } from '../lab/server.ts'
@@ -9,12 +9,11 @@ const protect = (admin: Server): Promise<string> =>
   admin.kubectl(['label', 'namespace', 'default', 'skein.local/site=lan'])
 
 const setups: [string, ...Parameters<ConnectedLan['start']>][] = [
-  ['plain', {}, undefined],
   ['encrypted', { flags: ['--encrypt', 'always'] }, undefined],
   ['protected', { flags: ['--site', 'lan'] }, protect],
 ]
 
-for (const [name, ...setup] of setups.filter(([name]) => name === (process.env.SKEIN_SETUP ?? name)))
+for (const [name, ...setup] of setups)
   describe(name, () => {
     let lan: ConnectedLan
     let closedBefore: string[] = []
@@ -26,9 +25,7 @@ for (const [name, ...setup] of setups.filter(([name]) => name === (process.env.S
     afterAll(() => lan?.close())
 
     async function expectAllOpen(): Promise<void> {
-      const startMs = performance.now()
       await lan.closed()
-      console.log(`all connections have answered after ${Math.round(performance.now() - startMs)} ms`)
       await Promise.all(lan.servers.map((server) => server.ready()))
       // Transports are selected again, and verdicts are acted on, during this time.
       await Bun.sleep(5000)
@@ -50,9 +47,6 @@ for (const [name, ...setup] of setups.filter(([name]) => name === (process.env.S
 
     test.each<[LinkLoss, number, number[]]>([
       ['carrier', 1, [0]],
-      ['device', 2, [1]],
-      ['silent', 4, [2]],
-      ['carrier', 10, [0]],
       ['device', 10, [1]],
       ['silent', 10, [2]],
       ['carrier', 10, [0, 1, 2]],

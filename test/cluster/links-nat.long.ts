@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'bun:test'
-import { introduce, LinkCase, linked, linkedBy, nowhere, show, transfer } from '../lab/link-case.ts'
+import { introduce, LinkCase, linked, linkedBy, nowhere, transfer } from '../lab/link-case.ts'
 import type { NatKind } from '../lab/nat-lab.ts'
 import type { RemotePeer } from '../lab/remote-peer.ts'
 
-// The placements of two nodes that links-nat.test.ts does not cover. The tests print their measurements.
+// The placements of two nodes that links-nat.test.ts does not cover.
 let links: LinkCase
 afterEach(async () => {
   await links.close()
@@ -17,6 +17,15 @@ async function open(left: NatKind, right: NatKind): Promise<[RemotePeer, RemoteP
   return links.sites(left, right)
 }
 
+/** Slows a peer's uploads, so that its transfer is still running when `event` has happened. */
+async function slowedUntil({ host }: RemotePeer, event: () => Promise<unknown>): Promise<void> {
+  await host.output('tc qdisc add dev eth0 root tbf rate 2mbit burst 256k latency 50ms'.split(' '))
+  await event()
+  await host.output('tc qdisc del dev eth0 root'.split(' '))
+}
+
+const size = 32 * megabyte
+
 test.each([
   ['random', 'plain'],
   ['plain', 'random'],
@@ -24,16 +33,12 @@ test.each([
   '%s/%s: relayed at once, direct as soon as the birthday punch succeeds, the transfer goes on',
   async (left, right) => {
     const [a, b] = await open(left, right)
-    const first = await linked(a, b)
-    a.send(b.key, 512 * megabyte)
-    const [direct] = await Promise.all([
-      a.next('link', ({ peer, way }) => peer === b.key && way === 'udp'),
-      b.next('link', ({ peer, way }) => peer === a.key && way === 'udp'),
-    ])
-    const received = await b.next('received', () => true)
-    expect(received).toMatchObject({ bytes: 512 * megabyte, isWhole: true })
-    const { longestPauseMs } = received
-    show(`${left}/${right}`, { ...first, directAfterMs: direct.afterMs, longestPauseMs })
+    await linked(a, b)
+    await slowedUntil(a, () => {
+      a.send(b.key, size)
+      return Promise.all([linkedBy('udp', a, b), linkedBy('udp', b, a)])
+    })
+    expect(await b.next('received', () => true)).toMatchObject({ bytes: size, isWhole: true })
   },
   timeoutMs,
 )
@@ -52,30 +57,18 @@ test(
 )
 
 test(
-  'a tunnel of 1 GB through a relayed link, which becomes a direct one midway',
+  'a tunnel through a relayed link, which becomes a direct one midway',
   async () => {
     const [a, b] = await open('random', 'plain')
     const { way } = await linked(a, b)
     expect(way).toBe('relayed')
-    a.sendByTunnel(b.key, 1024 * megabyte)
-    const direct = await a.next('link', (link) => link.peer === b.key && link.way === 'udp')
-    const received = await b.next('received', () => true, 800_000)
-    expect(received).toMatchObject({ bytes: 1024 * megabyte, isWhole: true })
+    await slowedUntil(a, () => {
+      a.sendByTunnel(b.key, size)
+      return linkedBy('udp', a, b)
+    })
+    const received = await b.next('received', () => true)
+    expect(received).toMatchObject({ bytes: size, isWhole: true })
     expect(received.wayChanges).toBeGreaterThan(0)
-    const { longestPauseMs, wayChanges } = received
-    show('1 GB by a tunnel', { directAfterMs: direct.afterMs, longestPauseMs, wayChanges })
-  },
-  timeoutMs,
-)
-
-test(
-  'random/random: relayed',
-  async () => {
-    const [a, b] = await open('random', 'random')
-    const first = await linked(a, b)
-    const { longestPauseMs } = await transfer(a, b, 64 * megabyte)
-    show('random/random', { ...first, longestPauseMs })
-    expect(first.way).toBe('relayed')
   },
   timeoutMs,
 )
@@ -96,7 +89,6 @@ test(
     await linkedBy('udp', a, member)
     const first = await linked(a, b)
     await transfer(a, b, 16 * megabyte)
-    show('random/random by a member', first)
     expect(first.way).toBe('relayed')
   },
   timeoutMs,
@@ -108,8 +100,7 @@ test(
     links = await LinkCase.open()
     const [a, b] = await links.blockedSites([true, true])
     const first = await linked(a, b)
-    const { longestPauseMs } = await transfer(a, b, 64 * megabyte)
-    show('UDP blocked on both sides', { ...first, longestPauseMs })
+    await transfer(a, b, 16 * megabyte)
     expect(first.way).toBe('relayed')
   },
   timeoutMs,
@@ -132,14 +123,14 @@ test(
       [a, b, 2, 3],
       [b, a, 3, 4],
     ] as const) {
-      from.send(to.key, 512 * megabyte)
-      await to.next('progress', () => true)
-      await links.lab.moveHost(host, 11, before, after)
+      await slowedUntil(from, async () => {
+        from.send(to.key, size)
+        await to.next('progress', () => true)
+        await links.lab.moveHost(host, 11, before, after)
+      })
       const received = await to.next('received', () => true)
-      expect(received).toMatchObject({ bytes: 512 * megabyte, isWhole: true })
-      const { longestPauseMs, wayChanges } = received
-      show(`address change of the one that ${from === a ? 'sends' : 'receives'}`, { longestPauseMs, wayChanges })
-      expect(wayChanges).toBeGreaterThan(0)
+      expect(received).toMatchObject({ bytes: size, isWhole: true })
+      expect(received.wayChanges).toBeGreaterThan(0)
     }
   },
   timeoutMs,

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Host } from '../lab/host.ts'
-import { introduce, LinkCase, linked, nowhere, show } from '../lab/link-case.ts'
+import { introduce, LinkCase, linked, nowhere } from '../lab/link-case.ts'
 import type { RemotePeer } from '../lab/remote-peer.ts'
 
 // Two nodes behind NATs that cannot be punched: without the rendezvous they have no way to each other. It goes, and comes
-// back under various circumstances; how soon they are linked again is printed.
+// back under various circumstances. links-nat.test.ts has its plain restart.
 const offMs = Number(process.env.OFF_SECONDS ?? 15) * 1000
 const patienceMs = 100_000
 const timeoutMs = 400_000 + offMs
@@ -57,23 +57,10 @@ async function goOff(): Promise<void> {
   for (const one of [a, b]) await one.next('link', ({ state }) => state === 'connecting' && one.facts.length > 1)
 }
 
-async function relinked(what: string): Promise<void> {
-  const sinceMs = performance.now()
+async function relinked(): Promise<void> {
   for (const peer of peers) peer.facts.length = 0
   await Promise.all(peers.map((peer) => peer.next('link', ({ state }) => state === 'connected', patienceMs)))
-  show(what, { linkedAfterMs: performance.now() - sinceMs })
 }
-
-test(
-  'it comes back',
-  async () => {
-    await goOff()
-    await Bun.sleep(offMs)
-    await links.startRendezvous(meeting.host, meeting.address)
-    await relinked('back at its address')
-  },
-  timeoutMs,
-)
 
 test(
   'it comes back at another address of its name',
@@ -83,7 +70,7 @@ test(
     const { host, address } = await links.lab.publicHost('meet2', 2)
     nameAt(address)
     await links.startRendezvous(host, address)
-    await relinked('back at another address')
+    await relinked()
   },
   timeoutMs,
 )
@@ -102,7 +89,7 @@ test(
       [b, nowhere],
     ])
     await links.startRendezvous(meeting.host, meeting.address)
-    await relinked('back, after a member has restarted')
+    await relinked()
   },
   timeoutMs,
 )
@@ -115,7 +102,7 @@ test(
     await links.lab.restartRouter(sites[0]!.router, 11)
     await links.lab.restartRouter(sites[1]!.router, 22)
     await links.startRendezvous(meeting.host, meeting.address)
-    await relinked('back, after routers have restarted')
+    await relinked()
   },
   timeoutMs,
 )
@@ -127,7 +114,7 @@ test(
     await links.lab.restartRouter(sites[1]!.router, 12)
     const [a, b] = peers as [RemotePeer, RemotePeer]
     for (const one of [a, b]) await one.next('link', ({ state }) => state === 'connecting' && one.facts.length > 1)
-    await relinked('after routers have restarted')
+    await relinked()
   },
   timeoutMs,
 )

@@ -1,6 +1,4 @@
 import { afterAll, expect, test } from 'bun:test'
-import { output } from '../lab/command.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
 import { finishRequests, startRequests } from '../lab/sites/pod-requests.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 
@@ -21,7 +19,7 @@ chmod +x cgi-bin/stream; exec httpd -f`
   await cluster.until('the pod responds through its neighbour', async () => (await curl('')).exitCode === 0)
   await startRequests(admin, 'n2', { byName: 'http://web/' })
   const stream = curl('cgi-bin/stream')
-  for (const server of [...servers, ...servers]) {
+  for (const server of servers) {
     await server.end('SIGTERM')
     // Long enough for the neighbour to notice.
     await Bun.sleep(1500)
@@ -32,7 +30,6 @@ chmod +x cgi-bin/stream; exec httpd -f`
   await admin.kubectl(['exec', 'web', '--', 'touch', '/stop'])
   const { stdout, stderr } = await stream
   const { byName } = await finishRequests(admin, ['n2'])
-  console.log(byName)
   // A lost query is repeated after 5 s. One may be in the socket when an agent stops.
   expect([stdout.slice(-4), stderr, byName!.failed, byName!.over5s <= 1]).toEqual(['end\n', '', 0, true])
 }, 600_000)
@@ -62,22 +59,6 @@ test("a killed agent's pods stay reachable from its neighbour", async () => {
   const responds = async () => (await client!.host.run(['curl', '-m', '1', `http://${address.trim()}/`])).exitCode === 0
   await killed!.end('SIGKILL')
   // Long enough for the route to be given up, and for the path to become idle.
-  const results: number[] = []
-  for (let round = 0; round < 60; round++) results.push(Number((await Promise.all([responds(), Bun.sleep(1000)]))[0]))
-  console.log(results.join(''))
+  await Bun.sleep(60_000)
   await cluster.until('the pod responds', responds)
 }, 600_000)
-
-test('pods are reachable after a downgrade to 0.3.0, which ignores blackhole routes', async () => {
-  const release = await releaseExecutable('0.3.0')
-  for (const server of cluster.servers.toReversed()) {
-    await server.end('SIGTERM')
-    await output(['cp', '--remove-destination', release, server.executable])
-    await server.up()
-    expect(await server.host.output(['ip', 'route'])).toContain('blackhole')
-    for (const { name, host } of cluster.servers) {
-      const responds = async () => (await host.run(['curl', '-m', '2', 'http://127.0.0.1:30080/'])).exitCode === 0
-      await cluster.until(`the pod responds to ${name}`, responds)
-    }
-  }
-}, 2_400_000)

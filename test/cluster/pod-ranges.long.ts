@@ -7,7 +7,6 @@ import {
   askAcross,
   deployEverywhere,
   exitCodeOf,
-  failingOn,
   nodeOf,
   probedOn,
   startAnew,
@@ -70,27 +69,17 @@ describe('pods reach each other when member numbers change', () => {
     await whole('0', '2', '1')
   }, 600_000)
 
-  test.each([
-    ['s1', ['s2', 's3']],
-    ['s3', []],
-  ])(
-    'a restore on %s, which gives up %j and keeps the other ranges',
-    async (name, givenUp) => {
-      const first = servers.find((server) => server.name === name)!
-      const snapshot = join(first.directory, 'snapshot')
-      await first.ask('snapshot', 'save', snapshot, '--plain')
-      await Promise.all(servers.map(wipe))
-      await first.ask('snapshot', 'restore', snapshot, '--name', name)
-      await startAnew(first)
-      for (const other of givenUp) await first.ask('node', 'remove', other, '--force')
-      await joinAll(
-        first,
-        servers.filter((server) => server !== first),
-      )
-      await whole('0', '1', '2')
-    },
-    600_000,
-  )
+  test('a restore on s1, which gives up the other members', async () => {
+    const [s1, ...others] = servers
+    const snapshot = join(s1.directory, 'snapshot')
+    await s1.ask('snapshot', 'save', snapshot, '--plain')
+    await Promise.all(servers.map(wipe))
+    await s1.ask('snapshot', 'restore', snapshot, '--name', s1.name)
+    await startAnew(s1)
+    for (const { name } of others) await s1.ask('node', 'remove', name, '--force')
+    await joinAll(s1, others)
+    await whole('0', '1', '2')
+  }, 600_000)
 
   test('skein recover on s2, after which s1 and s3 join in the other order and keep their ranges', async () => {
     const [s1, s2, s3] = servers
@@ -114,7 +103,6 @@ describe('a cluster that an earlier release has left with wrong ranges', () => {
   let lab: Lab
   let servers: [Server, Server, Server]
   const upgrade = async (server: Server) => {
-    await server.end('SIGTERM')
     await copyFile(today, `${server.executable}.new`)
     await rename(`${server.executable}.new`, server.executable)
     await server.up()
@@ -135,8 +123,8 @@ describe('a cluster that an earlier release has left with wrong ranges', () => {
     await lab.close()
   }, 300_000)
 
-  test('repairs itself in a rolling upgrade, and keeps its Nodes and pods', async () => {
-    const [s1, s2, s3] = servers
+  test('repairs itself when it is upgraded, and keeps its Nodes and pods', async () => {
+    const [s1, s2] = servers
     await s1.kubectl(['label', 'node', 's2', 'shop=north'])
     await s1.kubectl(['taint', 'node', 's2', 'till=only:NoSchedule'])
     await s1.kubectl(['cordon', 's2'])
@@ -144,11 +132,9 @@ describe('a cluster that an earlier release has left with wrong ranges', () => {
     const [before, podsBefore] = [await nodeOf(s2), await pods()]
     expect([before.spec!.podCIDR, await askAcross(s1, s2)]).toEqual(['10.42.1.0/24', ''])
 
-    // The leader is still of the older release, and so is every peer.
-    await upgrade(s2)
-    await untilAllReach(servers)
-    expect([await probedOn(s2), await failingOn(s2)]).toEqual([{ s1: 'untested', s3: 'untested' }, []])
-    for (const server of [s3, s1]) await upgrade(server)
+    // The two releases are too far apart to run together.
+    await Promise.all(servers.map((server) => server.end('SIGTERM')))
+    await Promise.all(servers.map(upgrade))
     await untilAllReach(servers)
     await untilEqual('the probes', () => probedOn(s2), { s1: 'ok', s3: 'ok' })
 

@@ -1,4 +1,4 @@
-/** Sites with two servers. To compare with another release, name its executable in SKEIN_EXECUTABLE. */
+/** An idle cluster of three sites with two servers each. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { askNode } from '../../agent/framework/command/running-node.ts'
@@ -6,7 +6,6 @@ import { networkTransportsCall } from '../../agent/network/rpc.ts'
 import { leaderOf } from '../lab/leader.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
-import { secondsOf } from '../lab/sites/scenes.ts'
 import { type Site, SiteCluster } from '../lab/sites/site-cluster.ts'
 import { SitePods } from '../lab/sites/site-pods.ts'
 import { until } from '../lab/until.ts'
@@ -16,7 +15,7 @@ let leader: Server
 let voters: string[]
 
 beforeAll(async () => {
-  cluster = await SiteCluster.open('pairs', { nodes: 6, perSite: 2, executable: process.env.SKEIN_EXECUTABLE })
+  cluster = await SiteCluster.open('pairs', { nodes: 6, perSite: 2 })
   await cluster.start()
   await SitePods.start(cluster)
   // A neighbour is watched closely only if it has Service endpoints.
@@ -52,7 +51,21 @@ test('a large write enters a site once, or once for each voter there', async () 
   expect(Math.max(...excess)).toBeLessThan(1.4)
 }, 300_000)
 
-test('a dead neighbour is noticed, and the other server of its site still accepts writes', async () => {
+const read = async (server: Server, path: string) => JSON.parse(await server.kubectl(['get', '--raw', path]))
+const leaseMs = 40_000
+
+/** Reading a Lease would end the pause of the renewals, so this waits until nothing has been written for a Lease's duration. */
+async function untilLeasesHaveExpired(): Promise<void> {
+  let [revision, sinceMs] = ['', 0]
+  const haveExpired = async () => {
+    const { resourceVersion } = (await read(leader, '/api/v1/nodes?resourceVersion=0')).metadata
+    if (resourceVersion !== revision) [revision, sinceMs] = [resourceVersion, performance.now()]
+    return performance.now() - sinceMs > leaseMs
+  }
+  await until('the Leases have expired', haveExpired, 300_000)
+}
+
+test('a server that is cut off while Leases are paused serves an old Lease and is noticed, and its neighbour accepts writes', async () => {
   const dead = cluster.servers.findLast(({ name }) => !voters.includes(name))!
   const neighbour = cluster.siteOf(dead).servers.find((server) => server !== dead)!
   const isPathDown = async () => {
@@ -61,16 +74,23 @@ test('a dead neighbour is noticed, and the other server of its site still accept
   }
   const isLinkDown = async () =>
     (await neighbour.status())!.links!.some(({ node, state }) => node === dead.name && state === 'connecting')
+  const untilReady = (status: string) =>
+    leader.kubectl(['wait', `--for=condition=Ready=${status}`, `node/${dead.name}`, '--timeout=200s'], {
+      timeoutMs: 210_000,
+    })
+  await untilLeasesHaveExpired()
   expect([await isPathDown(), await isLinkDown()]).toEqual([false, false])
   await cluster.unplug(dead)
-  const seconds = await Promise.all([
-    secondsOf(() => until('the path is down', isPathDown)),
-    secondsOf(() => until('the link is down', isLinkDown)),
-    secondsOf(() => leader.kubectl(['wait', '--for=condition=Ready=Unknown', `node/${dead.name}`, '--timeout=200s'])),
+  const cutMs = Date.now()
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+  const [{ spec }] = await Promise.all([
+    read(dead, `${leases}/${leader.name}?resourceVersion=0`),
+    until('the path is down', isPathDown),
+    until('the link is down', isLinkDown),
   ])
-  const [path, link, node] = seconds.map((value) => value.toFixed(1))
-  console.log(
-    `the pod network notices after ${path} s, the link after ${link} s, the Node is not Ready after ${node} s`,
-  )
+  expect(Date.parse(spec.renewTime)).toBeLessThan(cutMs - leaseMs)
+  await untilReady('Unknown')
   await neighbour.kubectl(['create', 'configmap', 'afterwards'])
-}, 300_000)
+  await cluster.plugIn(dead)
+  await untilReady('True')
+}, 900_000)

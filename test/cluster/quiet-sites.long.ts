@@ -1,5 +1,5 @@
-/** What users notice of a cluster whose links have gone idle. Each cluster takes about ten minutes, mostly waiting. */
-import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
+/** What users notice of a cluster whose links have gone idle. The two clusters mostly wait, so they run side by side. */
+import { expect, test } from 'bun:test'
 import type { Line } from '../lab/delay-box.ts'
 import { leaderOf } from '../lab/leader.ts'
 import type { Server } from '../lab/server.ts'
@@ -9,53 +9,55 @@ import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { SitePods } from '../lab/sites/site-pods.ts'
 import { until } from '../lab/until.ts'
 
-const timeoutMs = 900_000
 const lines: [string, Line | undefined][] = [
   ['good', undefined],
   ['bad', { bitsPerSecond: 256_000, roundTripMs: 600, lossPercent: 2 }],
 ]
 
-describe.each(lines)('five sites on %s lines', (name, line) => {
-  let cluster: SiteCluster
-  let pods: SitePods
-  let leader: Server
-  let learner: Server
-  let otherLearner: Server
-  let term: number
+const get = (server: Server, path: string, ...what: string[]) =>
+  server.kubectl(['get', ...what, '-o', `jsonpath=${path}`])
+const leaseMs = 40_000
 
-  const get = (server: Server, path: string, ...what: string[]) =>
-    server.kubectl(['get', ...what, '-o', `jsonpath=${path}`])
-  const readySince = () => get(leader, '{.items[*].status.conditions[?(@.type=="Ready")].lastTransitionTime}', 'nodes')
-  const currentTerm = async () => (await leader.status())!.quorum!.term
+class IdleSites {
+  readonly #addresses = new Map<Server, number>()
 
-  async function untilLeasesAreRenewed(): Promise<void> {
-    const sinceMs = Date.now()
-    await cluster.until('every Node Lease is renewed', async () => {
-      const times = await get(learner, '{.items[*].spec.renewTime}', 'leases', '-n', 'kube-node-lease')
-      return times.split(' ').filter((time) => Date.parse(time) > sinceMs).length === cluster.servers.length
-    })
-  }
+  private constructor(
+    readonly cluster: SiteCluster,
+    readonly pods: SitePods,
+    readonly leader: Server,
+    readonly learner: Server,
+    readonly otherLearner: Server,
+  ) {}
 
-  beforeAll(async () => {
-    cluster = await SiteCluster.open(name, { nodes: 5, line })
-    await cluster.start()
-    pods = await SitePods.start(cluster)
+  static async open(cluster: SiteCluster): Promise<IdleSites> {
+    const pods = await SitePods.start(cluster)
     // A link stays open for two minutes after its last use, and then the NATs have to forget it.
     await Bun.sleep(160_000)
-    leader = await leaderOf(cluster.servers)
+    const leader = await leaderOf(cluster.servers)
     const { voters } = (await leader.status())!.quorum!
-    ;[learner, otherLearner] = cluster.servers.filter(({ name }) => !voters.includes(name)) as [Server, Server]
+    const [learner, otherLearner] = cluster.servers.filter(({ name }) => !voters.includes(name)) as [Server, Server]
     await cluster.until('the link between the learners is idle', async () =>
       (await learner.status())?.links?.some(({ node, isIdle }) => node === otherLearner.name && isIdle),
     )
-    term = await currentTerm()
-  }, 2 * timeoutMs)
+    return new IdleSites(cluster, pods, leader, learner, otherLearner)
+  }
 
-  afterAll(() => cluster?.close(), timeoutMs)
+  async term(): Promise<number> {
+    return (await this.leader.status())!.quorum!.term
+  }
 
-  const slowTest = (title: string, body: () => Promise<void>) => test(title, body, timeoutMs)
+  /** The cluster has paused the renewals of Node Leases, and the first read ends the pause. */
+  async expectFreshLeases(): Promise<void> {
+    const sinceMs = Date.now()
+    const path = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases?resourceVersion=0'
+    const { items } = JSON.parse(await this.learner.kubectl(['get', '--raw', path]))
+    expect(items).toHaveLength(this.cluster.servers.length)
+    for (const { spec } of items) expect(Date.parse(spec.renewTime)).toBeGreaterThan(sinceMs - leaseMs)
+  }
 
-  slowTest('a read on a learner sees the renewal of a Lease and a write that were just acknowledged', async () => {
+  /** A read on a learner sees the renewal of a Lease and a write that were just acknowledged. */
+  async expectFreshReads(): Promise<void> {
+    const { leader, learner, otherLearner } = this
     const holder = await LeaseHolder.start(leader)
     try {
       const sinceMs = Date.now()
@@ -66,71 +68,94 @@ describe.each(lines)('five sites on %s lines', (name, line) => {
     }
     await learner.kubectl(['create', 'configmap', 'fresh', '--from-literal=key=value'])
     expect(await get(otherLearner, '{.data.key}', 'configmap/fresh')).toBe('value')
-  })
+  }
 
-  slowTest("a pod's only datagram to another learner's site arrives", async () => {
+  /** A pod's only datagram to another learner's site arrives. */
+  async expectDatagram(): Promise<void> {
+    const { pods, learner, otherLearner } = this
     await pods.run(learner, `nslookup -type=a -retry=1 -timeout=1 name.test. ${pods.addressOf(otherLearner)}; true`)
     expect((await pods.datagrams(learner)).sent).toBe(1)
     await until('it arrives', async () => (await pods.datagrams(otherLearner)).received === 1, 40_000)
-  })
-
-  slowTest('kubectl logs and exec reach every other site', async () => {
-    for (const { name } of cluster.servers) {
-      expect(await otherLearner.kubectl(['logs', name])).toBe(`${name}\n`)
-      expect(await learner.kubectl(['exec', name, '--', 'hostname'])).toBe(`${name}\n`)
-    }
-  })
-
-  slowTest('a learner sees Node Leases being renewed', untilLeasesAreRenewed)
-
-  const addresses = new Map<Server, number>()
-
-  async function giveNewAddress(server: Server): Promise<void> {
-    const { uplink, number } = cluster.siteOf(server)
-    const from = addresses.get(server) ?? number
-    addresses.set(server, from + 50)
-    await (await cluster.lab.segment()).changePublicAddress(uplink, from, from + 50)
   }
 
-  /** No request or pod packet reveals the change, so only keepalives do. */
-  async function changeAddressUnnoticed(server: Server): Promise<void> {
-    const before = await readySince()
-    await giveNewAddress(server)
+  async expectLogsAndExec(): Promise<void> {
+    for (const { name } of this.cluster.servers) {
+      expect(await this.otherLearner.kubectl(['logs', name])).toBe(`${name}\n`)
+      expect(await this.learner.kubectl(['exec', name, '--', 'hostname'])).toBe(`${name}\n`)
+    }
+  }
+
+  /** All nodes stay Ready, and writes and pod traffic resume. Returns how long these took. */
+  async changeAddress(server: Server): Promise<string> {
+    const reaches = () => this.cluster.until('pod traffic flows', () => this.pods.reaches(this.otherLearner, server))
+    const before = await this.#readySince()
+    await reaches()
+    const holder = await LeaseHolder.start(this.learner)
+    await this.#giveNewAddress(server)
+    const seconds = await Promise.all([secondsOf(() => holder.renew()), secondsOf(reaches)]).finally(() =>
+      holder.stop(),
+    )
+    await this.#untilLeasesAreRenewed()
+    expect(await this.#readySince()).toBe(before)
+    return `a write after ${seconds[0].toFixed(1)} s, pod traffic after ${seconds[1].toFixed(1)} s`
+  }
+
+  /** All nodes stay Ready. No request or pod packet reveals the change, so only keepalives do. */
+  async changeAddressUnnoticed(server: Server): Promise<void> {
+    const before = await this.#readySince()
+    await this.#giveNewAddress(server)
     // Longer than the grace period of a silent node.
     await Bun.sleep(75_000)
-    await untilLeasesAreRenewed()
-    expect(await readySince()).toBe(before)
+    await this.#untilLeasesAreRenewed()
+    expect(await this.#readySince()).toBe(before)
   }
 
-  async function changeAddress(server: Server, role: string): Promise<void> {
-    const before = await readySince()
-    await cluster.until('pods reach each other', () => pods.reaches(otherLearner, server))
-    const holder = await LeaseHolder.start(learner)
+  #readySince(): Promise<string> {
+    return get(this.leader, '{.items[*].status.conditions[?(@.type=="Ready")].lastTransitionTime}', 'nodes')
+  }
+
+  async #untilLeasesAreRenewed(): Promise<void> {
+    const sinceMs = Date.now()
+    await until(
+      'every Node Lease is renewed',
+      async () => {
+        const times = await get(this.learner, '{.items[*].spec.renewTime}', 'leases', '-n', 'kube-node-lease').catch(
+          () => '',
+        )
+        return times.split(' ').filter((time) => Date.parse(time) > sinceMs).length === this.cluster.servers.length
+      },
+      300_000,
+    )
+  }
+
+  async #giveNewAddress(server: Server): Promise<void> {
+    const { uplink, number } = this.cluster.siteOf(server)
+    const from = this.#addresses.get(server) ?? number
+    this.#addresses.set(server, from + 50)
+    await (await this.cluster.lab.segment()).changePublicAddress(uplink, from, from + 50)
+  }
+}
+
+test.concurrent.each(lines)(
+  'five idle sites on %s lines',
+  async (name, line) => {
+    const cluster = await SiteCluster.open(name, { nodes: 5, line })
     try {
-      await giveNewAddress(server)
-      const seconds = await Promise.all([
-        secondsOf(() => holder.renew()),
-        secondsOf(() => cluster.until('pod traffic resumes', () => pods.reaches(otherLearner, server))),
-      ])
-      const [write, traffic] = seconds.map((value) => value.toFixed(1))
-      console.log(`${name} lines, new address of ${role}: a write after ${write} s, pod traffic after ${traffic} s`)
+      await cluster.start()
+      const sites = await IdleSites.open(cluster)
+      const term = await sites.term()
+      await sites.expectFreshLeases()
+      await sites.expectFreshReads()
+      await sites.expectDatagram()
+      await sites.expectLogsAndExec()
+      console.log(`${name} lines, new address of a learner: ${await sites.changeAddress(sites.learner)}`)
+      await sites.changeAddressUnnoticed(sites.otherLearner)
+      expect(await sites.term()).toBe(term)
+      console.log(`${name} lines, new address of the leader: ${await sites.changeAddress(sites.leader)}`)
+      await sites.changeAddressUnnoticed(await leaderOf(cluster.servers))
     } finally {
-      holder.stop()
+      await cluster.close()
     }
-    await untilLeasesAreRenewed()
-    expect(await readySince()).toBe(before)
-  }
-
-  slowTest("all nodes stay Ready when a learner's public address changes", () => changeAddress(learner, 'a learner'))
-
-  slowTest('the same holds for an idle learner', () => changeAddressUnnoticed(otherLearner))
-
-  slowTest('no election was held so far', async () => expect(await currentTerm()).toBe(term))
-
-  slowTest("all nodes stay Ready when the leader's public address changes", async () => {
-    await changeAddress(leader, 'the leader')
-    console.log(`${name} lines: ${(await currentTerm()) - term} elections`)
-  })
-
-  slowTest('the same holds for an idle leader', async () => changeAddressUnnoticed(await leaderOf(cluster.servers)))
-})
+  },
+  2_400_000,
+)

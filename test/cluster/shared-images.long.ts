@@ -1,4 +1,4 @@
-/** Measures image transfers at a site's router. The site's first node runs the last release. */
+/** Measures image transfers at a site's router. The site's first node runs the last release. MEGABYTES is the size of the large images. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
 import { until } from '../lab/until.ts'
 
 const older = await releaseExecutable()
+const sizeMb = Number(process.env.MEGABYTES ?? 150)
 let cluster: SiteCluster
 let scene: ImageScene
 let router: Host
@@ -60,13 +61,13 @@ async function runInShop(image: string): Promise<void> {
   )
 }
 
-test('500 MB cross the uplink once, although the line fails twice', async () => {
-  const image = await scene.push('single-layer:1', 500)
-  await scene.slowDown('200mbit')
+test('a large image crosses the uplink once, although the line fails twice', async () => {
+  const image = await scene.push('single-layer:1', sizeMb)
+  await scene.slowDown('60mbit')
   await resetUplinkMeter(router)
   const running = runInShop(image)
-  for (const mb of [150, 330]) {
-    await untilMb(mb)
+  for (const share of [0.3, 0.66]) {
+    await untilMb(share * sizeMb)
     const chain =
       'chain cut { type filter hook forward priority -10; meta l4proto tcp iifname "wan" drop; oifname "wan" meta l4proto tcp reject with tcp reset; oifname "wan" drop; }'
     await router.output(['nft', '-f', '-'], { stdin: `table ip cut {\n${chain}\n}\n` })
@@ -74,44 +75,43 @@ test('500 MB cross the uplink once, although the line fails twice', async () => 
     await router.output(['nft', 'delete table ip cut'])
   }
   await running
-  console.log(`500 MB for three nodes, two cuts: ${await countedMb()} MB at the router`)
-  expect(await countedMb()).toBeLessThan(550)
+  console.log(`${sizeMb} MB for three nodes, two cuts: ${await countedMb()} MB at the router`)
+  expect(await countedMb()).toBeLessThan(1.1 * sizeMb + 10)
 }, 600_000)
 
-test('500 MB cross the uplink once, although the registry and the downloading node are killed', async () => {
-  const image = await scene.push('large:1', 300, 150, 50)
-  await limit('--download', '15M')
+test('a large image crosses the uplink once, although the registry and the downloading node are killed', async () => {
+  const image = await scene.push('large:1', 0.6 * sizeMb, 0.3 * sizeMb, 0.1 * sizeMb)
+  await limit('--download', '5M')
   await resetUplinkMeter(router)
   const running = runInShop(image)
-  await untilMb(150)
+  await untilMb(0.3 * sizeMb)
   await scene.stopRegistry()
   await Bun.sleep(5000)
   await scene.startRegistry()
-  await untilMb(330)
+  await untilMb(0.66 * sizeMb)
   const sockets = await Promise.all(shop.map(({ host }) => host.output(['ss', '-tni', 'dst', registryHost])))
   const downloader = shop[sockets.findIndex((text) => /bytes_received:\d{7}/.test(text))]!
   await downloader.end('SIGKILL')
   await downloader.start()
   await running
-  console.log(`500 MB for three nodes: ${await countedMb()} MB at the router`)
-  expect(await countedMb()).toBeLessThan(550)
+  console.log(`${sizeMb} MB for three nodes: ${await countedMb()} MB at the router`)
+  expect(await countedMb()).toBeLessThan(1.1 * sizeMb + 10)
 }, 600_000)
 
 test.each(['registry', 'site'])(
   'the download limit holds for a remote %s',
   async (source) => {
-    const image = source === 'registry' ? await scene.push('paced:1', 20, 20) : `${registryHost}/imported:1`
-    if (source === 'site') await remote.ask('images', 'add', scene.archive(image, 20, 20))
+    const image = source === 'registry' ? await scene.push('paced:1', 6, 6) : `${registryHost}/imported:1`
+    if (source === 'site') await remote.ask('images', 'add', scene.archive(image, 6, 6))
     await limit('--download', '1M')
     await resetUplinkMeter(router)
     const running = runInShop(image)
     await untilMb(1)
-    const startMs = performance.now()
-    const seconds: string[] = []
-    for (const mb of [10, 20, 30, 40])
-      await untilMb(mb).then(() => seconds.push(((performance.now() - startMs) / 1000).toFixed(1)))
+    const [startMs, startMb] = [performance.now(), await countedMb()]
+    await untilMb(11)
+    const rateMb = ((await countedMb()) - startMb) / ((performance.now() - startMs) / 1000)
     await running
-    console.log(`${source} at 1 MB/s: 10, 20, 30, 40 MB after ${seconds.join(', ')} s; ${await countedMb()} MB in all`)
+    expect(rateMb).toBeLessThan(1.2)
   },
   600_000,
 )

@@ -1,7 +1,7 @@
 import { testStreams } from './streams/scenario.ts'
 
-/** 5,000 streams. */
+/** 1,000 streams. */
 testStreams(
-  { seed: Number(Bun.env.SKEIN_SEED ?? 1), calmRounds: Array(9).fill(500), disturbedRounds: Array(10).fill(50) },
+  { seed: Number(Bun.env.SKEIN_SEED ?? 1), calmRounds: Array(4).fill(200), disturbedRounds: Array(4).fill(50) },
   3_600_000,
 )

@@ -1,7 +1,7 @@
 import type { PathKind } from '../../mesh/link/links.ts'
 import type { Server } from './server.ts'
 
-const lookEveryMs = 250
+const lookEveryMs = 500
 const rankOf: Readonly<Record<PathKind, number>> = { udp: 0, websocket: 1, relayed: 2 }
 
 /** What a link of one server was from a moment on. */
@@ -35,10 +35,6 @@ export class LinkWatch {
     this.#done = this.#look()
   }
 
-  get leader(): string | null {
-    return this.#leader
-  }
-
   /** Since then every link is open or idle, as both ends say; undefined while some are down. */
   wholeSinceMs: number | undefined
 
@@ -54,13 +50,6 @@ export class LinkWatch {
   /** Links that lost their way or took a worse one in that time. */
   lossesBetween(fromMs: number, toMs: number): Change[] {
     return this.changes.filter(({ atMs, isWorse }) => isWorse && atMs > fromMs && atMs <= toMs)
-  }
-
-  /** How many links go which way. */
-  ways(): string {
-    const counts = new Map<string, number>()
-    for (const { way = 'none' } of this.#last.values()) counts.set(way, (counts.get(way) ?? 0) + 1)
-    return [...counts].map(([way, count]) => `${count} ${way}`).join(', ')
   }
 
   async end(): Promise<void> {

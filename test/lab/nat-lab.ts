@@ -194,20 +194,6 @@ export class NatLab {
     await router.output(['nft', 'insert', 'rule', 'ip', 'router', 'forward', 'meta', 'l4proto', 'udp', 'drop'])
   }
 
-  /** The router of a site hands TCP connections to this port of its public address on to its host. */
-  async forwardTcp(router: Host, number: number, port: number): Promise<void> {
-    const rules = `
-table ip forwarded {
-  chain prerouting {
-    type nat hook prerouting priority dstnat;
-    iifname "wan" tcp dport ${port} dnat to 192.168.${number}.2
-  }
-}
-insert rule ip router forward tcp dport ${port} accept
-`
-    await router.output(['nft', '-f', '-'], { stdin: rules })
-  }
-
   /** The router of a site restarts: it has forgotten all connections, and may have another public address .NUMBER. */
   async restartRouter(router: Host, number: number): Promise<void> {
     // The kernel forgets what it has masqueraded when the address goes.

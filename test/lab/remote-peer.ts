@@ -19,7 +19,11 @@ export class RemotePeer {
   #isEnded = false
   key: PeerKey = ''
 
-  private constructor(host: Host, options: LinkPeerOptions, hostsFile: string | undefined) {
+  private constructor(
+    readonly host: Host,
+    options: LinkPeerOptions,
+    hostsFile: string | undefined,
+  ) {
     const command = [process.execPath, join(import.meta.dir, 'link-peer.ts'), JSON.stringify(options)]
     const named = hostsFile === undefined ? command : [...withHosts, hostsFile, ...command]
     this.child = Bun.spawn(host.command(named), { stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' })

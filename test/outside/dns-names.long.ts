@@ -4,7 +4,6 @@ import { copyFileSync, rmSync } from 'node:fs'
 import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
-import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
 import { until, untilEqual } from '../lab/until.ts'
 import { type Avahi, type Bind, NameServers } from './name-servers.ts'
 
@@ -55,49 +54,24 @@ const resolves = (bind: Bind, name: string, value: string) =>
   untilEqual(name, () => bind.lookUp(`${name}.shop.test`), value)
 const inShop = '192.168.2.2 192.168.2.3'
 
-async function timed(what: string, waiting: Promise<unknown>): Promise<void> {
-  const startMs = performance.now()
-  await waiting
-  console.log(`${what}: ${Math.round(performance.now() - startMs)} ms`)
-}
-
-async function printIdleTraffic(when: string): Promise<void> {
-  const uplinks = [first, lone].map((server) => cluster.siteOf(server).uplink)
-  await Bun.sleep(45_000)
-  await Promise.all(uplinks.map(resetUplinkMeter))
-  await Bun.sleep(60_000)
-  console.log(
-    `uplink bytes in a minute ${when}:`,
-    (await Promise.all(uplinks.map(readUplinkMeter))).map(({ bytes }) => bytes),
-  )
-}
-
 test(
   'each site gets its own addresses',
   async () => {
-    await printIdleTraffic('without zones')
     for (const [site, server] of Object.entries({ shop: '192.168.2.1', depot: '192.168.3.1' }))
       await lone.ask('dns', 'add', 'shop.test', '--site', site, '--server', server, '--key-file', servers.keyFile)
     await lone.ask('dns', 'add', 'local')
     await resolves(shop, 'web', inShop)
     await resolves(depot, 'web', '192.168.3.2')
     await until('Avahi resolves', async () => (await laptop.resolve('web.local')).startsWith('192.168.2.'))
-    console.log(await lone.ask('dns', 'list'))
-    await printIdleTraffic('with zones')
     await ingress('new', 'new.shop.test', 'new.local')
-    await Promise.all([
-      timed('a new record', resolves(shop, 'new', inShop)),
-      timed(
-        'a new mDNS name',
-        until('resolved', async () => (await laptop.resolve('new.local')) !== ''),
-      ),
-    ])
+    await resolves(shop, 'new', inShop)
+    await until('Avahi resolves', async () => (await laptop.resolve('new.local')) !== '')
     await hub.kubectl(['delete', 'ingress', 'new'])
-    await timed('a deletion', resolves(shop, 'new', ''))
+    await resolves(shop, 'new', '')
     // Shorter than the TTL, so only a goodbye can do it.
     await untilEqual('Avahi forgets the name', () => laptop.resolve('new.local'), '', 60_000)
     await ingress('many', ...Array.from({ length: 400 }, (_, index) => `h${index}.shop.test`))
-    await timed('400 names', resolves(shop, 'h399', inShop))
+    await resolves(shop, 'h399', inShop)
   },
   timeoutMs,
 )
@@ -134,11 +108,8 @@ test(
     const [active, standby] = zones.some(({ node }) => node === first.name) ? [first, second] : [second, first]
     await cluster.unplug(active)
     await shop.update('update delete web.shop.test A')
-    await timed(
-      'takeover',
-      until('the record is back', async () => (await shop.lookUp('web.shop.test')) !== ''),
-    )
-    await timed('the dead address is gone', resolves(shop, 'web', standby === first ? '192.168.2.2' : '192.168.2.3'))
+    await until('the record is back', async () => (await shop.lookUp('web.shop.test')) !== '')
+    await resolves(shop, 'web', standby === first ? '192.168.2.2' : '192.168.2.3')
   },
   timeoutMs,
 )

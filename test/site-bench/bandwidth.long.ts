@@ -1,17 +1,16 @@
 /**
- * Two nodes of a shop fetch an image and a snapshot, and one uploads the snapshot to S3, on a line of 4 Mbit/s whose queue holds a second. Prints the
- * throughput, and the round trip that other traffic sees.
+ * Two nodes of a shop fetch a snapshot, and one uploads it to S3, on a line of 4 Mbit/s whose queue holds a second. Prints the
+ * throughput, and the round trip that other traffic sees. test/cluster/shared-images.long.ts has the limit for images.
  */
 import { expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import type { Server } from '../lab/server.ts'
-import { ImageScene, registryHost } from '../lab/sites/image-scene.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { OutsideHost } from '../outside/outside-host.ts'
 import { serveS3 } from '../outside/s3-server.ts'
 
 const line = { roundTripMs: 40, lossPercent: 0, bitsPerSecond: 4e6 }
-const snapshotBytes = 10e6
+const snapshotBytes = 6e6
 
 const layout = { nodes: 3, publicMembers: 1, perSite: 2, siteNames: ['shop'], images: [] }
 
@@ -59,29 +58,6 @@ async function measure(name: string, cluster: SiteCluster, outside: OutsideHost)
   return [report(name, await sampling, 'down'), report(name, await sampling, 'up')]
 }
 
-test("a pull from a registry stays within the site's rate", async () => {
-  const cluster = await SiteCluster.open('bandwidth', { ...layout, line })
-  const scene = new ImageScene(cluster)
-  try {
-    await cluster.start()
-    await scene.open()
-    const hub = cluster.servers[0]!
-    const pullAt = async (rate: string): Promise<number> => {
-      await hub.ask('bandwidth', 'set', '*', '--download', rate)
-      const command = `images pull ${await scene.push(`app:${rate}`, 3, 3, 3)} --site shop --pull-secret default/login`
-      const pulled = hub.skein([...command.split(' '), '--data-dir', hub.dataDirectory], { timeoutMs: 600_000 })
-      const samples = await sampleUntil(cluster, registryHost, () => Bun.peek.status(pulled) !== 'pending')
-      expect((await pulled).exitCode).toBe(0)
-      return report(`registry, limit ${rate}`, samples, 'down')
-    }
-    await pullAt('none')
-    expect(await pullAt('250k')).toBeLessThan(1.2 * 250e3)
-  } finally {
-    await scene.close()
-    await cluster.close()
-  }
-}, 1800_000)
-
 test("the nodes of a site together stay within the site's rates", async () => {
   const cluster = await SiteCluster.open('bandwidth', { ...layout, line })
   const outside = await OutsideHost.open(cluster.lab, [])
@@ -92,11 +68,10 @@ test("the nodes of a site together stay within the site's rates", async () => {
     await shop.end('SIGTERM')
     await shop.start(['--snapshots', url, '--snapshots-credentials', outside.write('credentials', credentials)])
     await cluster.untilReady()
-    for (let index = 0; index < 40; index++) {
-      await Bun.write(outside.path('data'), randomBytes(snapshotBytes / 40))
+    for (let index = 0; index < 20; index++) {
+      await Bun.write(outside.path('data'), randomBytes(snapshotBytes / 20))
       await hub.kubectl(['create', 'configmap', `c${index}`, `--from-file=${outside.path('data')}`])
     }
-    await measure('no limit', cluster, outside)
     await hub.ask('bandwidth', 'set', 'shop', '--download', '250k', '--upload', '250k')
     for (const rate of await measure('limit of 250 kB/s', cluster, outside)) expect(rate).toBeLessThan(1.2 * 250e3)
   } finally {

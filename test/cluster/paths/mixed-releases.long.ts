@@ -1,16 +1,16 @@
 import { test } from 'bun:test'
-import { InternetCluster, linkOf, pathOf } from '../../lab/internet-cluster.ts'
+import { InternetCluster, linkOf } from '../../lab/internet-cluster.ts'
 import { FamilyPods } from '../../lab/ip-families.ts'
 import { releaseExecutable } from '../../lab/other-release.ts'
 import { untilEqual } from '../../lab/until.ts'
 
-const executable = await releaseExecutable('0.3.0')
+const executable = await releaseExecutable()
 
 test.each([
   ['without IPv6', false],
   ['with IPv6', true],
 ])(
-  'a cluster behind NATs %s, mixed with 0.3.0, keeps its links and pod traffic',
+  'a cluster behind NATs %s, mixed with the last release, keeps its links and pod traffic',
   async (_, hasIpv6) => {
     await using cluster = await InternetCluster.open('mixed')
     const { server: old } = await cluster.add('plain', { hasIpv6, executable })
@@ -28,8 +28,6 @@ test.each([
         await untilEqual(`${when}, the link from ${from.name} to ${to.name}`, way, 'udp')
         await pods.untilReaches(from, to, 'IPv4')
       }
-      for (const server of [plain, changing])
-        console.log(`${when}, pods of ${server.name} reach 0.3.0 by ${(await pathOf(server, old)).pods}`)
     }
 
     await untilConnected('at first')
