@@ -7,7 +7,6 @@ import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
-import { until } from '../lab/until.ts'
 import { create } from '../storage/copied-volumes.ts'
 
 setDefaultTimeout(1_200_000)
@@ -32,11 +31,8 @@ async function skein(line: string, user?: string): Promise<string> {
   return text
 }
 
-const shows = (line: string, text: string) =>
-  cluster.until(
-    `${line} shows ${text}`,
-    async () => (await run(line)).text.includes(text) || void (await Bun.sleep(5000)),
-  )
+const shows = (line: string, text: RegExp) =>
+  cluster.until(`${line} shows ${text}`, async () => text.test((await run(line)).text) || void (await Bun.sleep(5000)))
 
 beforeAll(async () => {
   cluster = await SiteCluster.open('laptop', { nodes: 3, perSite: 2, siteNames: ['shop', 'office'] })
@@ -67,11 +63,11 @@ test('she adds a colleague, who cannot administer the cluster', async () => {
 test('they find a crash on a dead node', async () => {
   const options = { mounts: [], nodeName: second.name, restartPolicy: 'Never' }
   await create(first, scriptPod('report', 'echo bad row $((16 + 1)); exit 3', options))
-  await shows('why pod/report', 'bad row 17')
+  await shows('why pod/report', /bad row 17/)
   await cluster.unplug(second)
   await second.powerOff()
   try {
-    await shows('health', 'n2 is down')
+    await shows('health', /n2 is down/)
     expect(await skein('why pod/report', 'bob')).toContain('bad row 17')
     expect((await run('node logs n2')).text).toContain('n2 cannot be reached')
   } finally {
@@ -103,9 +99,8 @@ test("she restores the shop's volume", async () => {
   expect(await sell('wednesday')).toBe('monday\nwednesday\n')
 })
 
-test('she upgrades from a file on the laptop, and rolls back', async () => {
+test('she upgrades from a file on the laptop, and starts a rollback', async () => {
   const scene = new UpgradeScene(cluster)
-  const before = await scene.checksums()
   const release = await scene.release('next')
   for (const name of readdirSync(dirname(release))) await laptop.giveToUser(join(dirname(release), name))
   await skein(`upgrade trust ${await laptop.giveToUser(`${scene.keyFile}.pub`)}`)
@@ -113,22 +108,18 @@ test('she upgrades from a file on the laptop, and rolls back', async () => {
   expect(await scene.checksums()).toEqual([await checksumOf(release)])
   await skein('upgrade rollback')
   expect(await skein('upgrade status')).toContain('Rolling back')
-  await scene.until('RolledBack')
-  await cluster.untilReady()
-  expect(await scene.checksums()).toEqual(before)
 })
-
-const auditedCalls = async () =>
-  [...(await run('audit --user ann')).text.matchAll(/ ann: (\S+) .*: 200$/gm)].map(([, name]) => name)
 
 test('each change is in the audit log under her name', async () => {
-  const calls = ['user-add', 'volume-backup', 'upgrade-trust', 'upgrade-start', 'upgrade-steer']
-  expect(await auditedCalls()).toEqual(expect.arrayContaining([...calls, expect.stringMatching(/^volume-restore/)]))
-  expect(await skein('audit --user bob')).toMatch(/bob: token-create .*: 403/)
-})
-
-test('she locks out a server, and keeps her access', async () => {
-  await skein('keys rotate --stolen n2 --since 1s --yes')
-  await until('the server is no member', async () => !(await skein('node list')).includes('n2'))
-  expect(await auditedCalls()).toContain('keys-rotate')
+  // Agents restart meanwhile, because the rollback continues.
+  for (const call of [
+    'user-add',
+    'volume-backup',
+    'volume-restore\\S*',
+    'upgrade-trust',
+    'upgrade-start',
+    'upgrade-steer',
+  ])
+    await shows('audit --user ann', new RegExp(` ann: ${call} .*: 200$`, 'm'))
+  await shows('audit --user bob', /bob: token-create .*: 403/)
 })

@@ -1,5 +1,5 @@
 /** The switch to the compact format in clusters that the last commit of feature level 7 created. */
-import { afterEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { afterAll, afterEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { copyFileSync, rmSync, watch } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { output } from '../lab/command.ts'
@@ -20,10 +20,10 @@ setDefaultTimeout(1_800_000)
 const old = await commitExecutable('17578e94a3e0')
 const stateFolders = ['operations', 'view']
 let cluster: SiteCluster
-afterEach(() => cluster?.close())
+afterEach(() => (cluster === waiting?.cluster ? undefined : cluster?.close()))
 
-async function startOld(nodes: number, diskMb?: number): Promise<Server[]> {
-  cluster = await SiteCluster.open('format', { nodes, publicMembers: nodes, executable: old, images: [], diskMb })
+async function startOld(nodes: number, diskMb?: number, labName = 'format'): Promise<Server[]> {
+  cluster = await SiteCluster.open(labName, { nodes, publicMembers: nodes, executable: old, images: [], diskMb })
   await cluster.start()
   for (const server of cluster.servers) await server.writeKubeconfig()
   return cluster.servers
@@ -57,6 +57,26 @@ async function elect(...wanted: Server[]): Promise<void> {
     await leader.up()
   })
 }
+
+/** A cluster in which three nodes of the previous release are off. The other tests run while its leader waits for them. */
+let waiting: { cluster: SiteCluster; writes: WriteBursts; servers: Server[] }
+afterAll(() => waiting?.cluster.close())
+
+test('nodes of the previous release that have just gone off prevent the switch', async () => {
+  const servers = await startOld(5, undefined, 'formatwait')
+  const writes = new WriteBursts()
+  const voters = async () => (await servers[0]!.status())!.quorum!.voters
+  await cluster.until('there are three voters', async () => (await voters()).length === 3)
+  const names = await voters()
+  const [a, b, voter] = servers.filter(({ name }) => names.includes(name)) as [Server, Server, Server]
+  const learners = servers.filter(({ name }) => !names.includes(name))
+  await a.kubectl(['create', 'namespace', 'from-the-old-release'])
+  await writes.during(servers)
+  for (const server of [a, b]) await install(server, builtExecutable)
+  for (const server of [voter, ...learners]) await server.powerOff()
+  expect(await messageOf(switchAt(a, '--ignore-unreachable'))).toContain(voter.name)
+  waiting = { cluster, writes, servers: [a, b, voter, ...learners] }
+})
 
 test('an upgrade by hand can be undone until the switch', async () => {
   const servers = await startOld(3)
@@ -130,61 +150,6 @@ test('the previous release refuses a switched directory, and restores the snapsh
   await server.up()
   writes.acknowledged.length = countBefore
   await writes.expectOn([server])
-})
-
-/** Starts the node twice, as a service manager does. */
-async function expectExitForUpgrade(server: Server): Promise<void> {
-  for (let starts = 0; starts < 2; starts++) {
-    await server.start()
-    expect(await server.ended()).not.toBe(0)
-    const lastLine = (await server.logTail()).trimEnd().split('\n').at(-1)
-    console.log(`${server.name}: ${lastLine}`)
-    expect(lastLine).toContain('upgrade this node')
-  }
-}
-
-test('nodes that miss the switch on the previous release ask for an upgrade, and then catch up', async () => {
-  const servers = await startOld(5)
-  const writes = new WriteBursts()
-  const voters = async () => (await servers[0]!.status())!.quorum!.voters
-  await cluster.until('there are three voters', async () => (await voters()).length === 3)
-  const names = await voters()
-  const [a, b, voter] = servers.filter(({ name }) => names.includes(name)) as [Server, Server, Server]
-  const [early, late] = servers.filter(({ name }) => !names.includes(name)) as [Server, Server]
-  const upgrade = async (server: Server): Promise<void> => {
-    await install(server, builtExecutable)
-    await untilCompact(server)
-    await writes.during([server])
-    await writes.expectOn([a, b, server])
-    expect(await server.ask('log', 'namespace/from-the-old-release')).toContain('from-the-old-release')
-    expect(await Bun.file(join(server.directory, 'agent.log')).text()).not.toMatch(/is damaged|differs from/)
-  }
-  await a.kubectl(['create', 'namespace', 'from-the-old-release'])
-  await writes.during(servers)
-  for (const server of [a, b]) await install(server, builtExecutable)
-  for (const server of [voter, early, late]) await server.powerOff()
-  expect(await messageOf(switchAt(a, '--ignore-unreachable'))).toContain(voter.name)
-  // The leader waits ten minutes for an absent node of an earlier release.
-  await Bun.sleep(600_000)
-  await cluster.until('the switch is accepted', () => switchAt(a, '--ignore-unreachable').then(Boolean))
-  await writes.during([a, b])
-
-  // The first node receives Raft entries.
-  await expectExitForUpgrade(early)
-  // Peers keep at most 16 MiB of Raft entries, so the second node fetches blocks.
-  const metadata = { generateName: 'large-', namespace: 'kube-public' }
-  const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text: 'x'.repeat(1e6) } })
-  for (let index = 0; index < 24; index++) await a.kubectl(['create', '-f', '-'], { stdin })
-  await expectExitForUpgrade(voter)
-  await upgrade(voter)
-  // Peers clear old blocks within a minute of 1,000 writes, so the third node needs a copy of the state.
-  const count = writes.acknowledged.length + 1000
-  await writes.during([a, b], () => until('enough is written', () => writes.acknowledged.length > count))
-  await Bun.sleep(70_000)
-  // The previous release does not exit in this case, but keeps asking.
-  await late.start()
-  await until('the peers refuse', async () => /no peer provides state.*upgrade this node/.test(await late.logTail()))
-  for (const server of [late, early]) await upgrade(server)
 })
 
 test('a managed upgrade switches when it is confirmed', async () => {
@@ -299,4 +264,48 @@ test.each([1, 3])('power cuts during the switch of %i nodes lose no acknowledged
     if (wasAcknowledged || step === 'manifest') expect(format).toBe('compact')
     for (const server of servers) await server.end('SIGKILL')
   }
+})
+
+/** Starts the node twice, as a service manager does. */
+async function expectExitForUpgrade(server: Server): Promise<void> {
+  for (let starts = 0; starts < 2; starts++) {
+    await server.start()
+    expect(await server.ended()).not.toBe(0)
+    const lastLine = (await server.logTail()).trimEnd().split('\n').at(-1)
+    console.log(`${server.name}: ${lastLine}`)
+    expect(lastLine).toContain('upgrade this node')
+  }
+}
+
+test('after ten minutes the switch ignores the absent nodes, which then ask for an upgrade and catch up', async () => {
+  cluster = waiting.cluster
+  const { writes, servers } = waiting
+  const [a, b, voter, early, late] = servers as [Server, Server, Server, Server, Server]
+  const upgrade = async (server: Server): Promise<void> => {
+    await install(server, builtExecutable)
+    await untilCompact(server)
+    await writes.during([server])
+    await writes.expectOn([a, b, server])
+    expect(await server.ask('log', 'namespace/from-the-old-release')).toContain('from-the-old-release')
+    expect(await Bun.file(join(server.directory, 'agent.log')).text()).not.toMatch(/is damaged|differs from/)
+  }
+  await until('the switch is accepted', () => switchAt(a, '--ignore-unreachable').then(Boolean, () => false), 900_000)
+  await writes.during([a, b])
+
+  // The first node receives Raft entries.
+  await expectExitForUpgrade(early)
+  // Peers keep at most 16 MiB of Raft entries, so the second node fetches blocks.
+  const metadata = { generateName: 'large-', namespace: 'kube-public' }
+  const stdin = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { text: 'x'.repeat(1e6) } })
+  for (let index = 0; index < 24; index++) await a.kubectl(['create', '-f', '-'], { stdin })
+  await expectExitForUpgrade(voter)
+  await upgrade(voter)
+  // Peers clear old blocks within a minute of 1,000 writes, so the third node needs a copy of the state.
+  const count = writes.acknowledged.length + 1000
+  await writes.during([a, b], () => until('enough is written', () => writes.acknowledged.length > count))
+  await Bun.sleep(70_000)
+  // The previous release does not exit in this case, but keeps asking.
+  await late.start()
+  await until('the peers refuse', async () => /no peer provides state.*upgrade this node/.test(await late.logTail()))
+  for (const server of [late, early]) await upgrade(server)
 })

@@ -1,20 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { copyFile, mkdtemp, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { copyFile, rename, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { generalFeatureLevel, knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
-import { testIf } from '../lab/conditional.ts'
 import { NumberedWriter } from '../lab/numbered-writer.ts'
-import { buildRelease, releaseExecutable } from '../lab/other-release.ts'
+import { releaseExecutable } from '../lab/other-release.ts'
 import { runningSince } from '../lab/runtime-view.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
-import { until } from '../lab/until.ts'
+import { until, untilEqual } from '../lab/until.ts'
 import { deployWebDaemon } from '../lab/web-daemon.ts'
 
-const old = await releaseExecutable(process.env.SKEIN_FROM)
+const old = await releaseExecutable()
 const today = resolve(import.meta.dir, '../../dist/skein')
 
 /** Writes into its volume, whole and by subPath. */
@@ -31,20 +28,18 @@ const keeper = manifest(
   }),
 )
 
-/**
- * One server after the other gets a newer executable, while pods run and a client writes. SKEIN_FROM names the release to start
- * from, such as 0.2.0; by default the last one.
- */
+/** Three voters and a learner go by hand from the last release to this build and back, while pods run and a client writes. */
 describe('a rolling upgrade', () => {
-  let folder: string
-  let future: string
+  let learner: Server
+  let steps = 0
   let cluster: ClusterOfThree
   let writer: NumberedWriter
   let writable: Server[]
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'skein-releases-'))
     cluster = await ClusterOfThree.open('upgrade', { executable: old })
+    learner = await cluster.addSite('s4', 4)
+    await learner.up(['--join', await cluster.servers[0]!.token()])
     await deployWebDaemon(cluster.servers[0]!)
     await cluster.servers[0]!.kubectl(['apply', '-f', '-'], { stdin: keeper })
     await cluster.servers[0]!.kubectl(['wait', '--for=condition=Ready', 'pod/keeper', '--timeout=60s'])
@@ -55,12 +50,11 @@ describe('a rolling upgrade', () => {
   afterAll(async () => {
     await writer?.end()
     await cluster?.close()
-    await rm(folder, { recursive: true, force: true })
   }, 180_000)
 
   test('an upgraded voter that lost its log is readmitted by a leader of the earlier release', async () => {
     const leader = await cluster.leader()
-    const server = cluster.servers.find((other) => other !== leader)!
+    const server = cluster.servers.find((other) => other !== leader && other !== learner)!
     writable = cluster.servers.filter((other) => other !== server)
     await replaceExecutable(server, today)
     await server.end('SIGTERM')
@@ -71,41 +65,16 @@ describe('a rolling upgrade', () => {
     await caughtUp(server)
   }, 300_000)
 
-  test('from an earlier commit to today, pods running', () => roll(today), 300_000)
+  test('from the last release to this build', () => roll(today), 600_000)
+  test('back to the last release, which opens what this build has stored', () => roll(old), 600_000)
 
-  testIf(!process.env.SKEIN_FROM, 'a rollback goes only to the last release')(
-    'back to the earlier commit, which opens what today has stored, and forward again',
-    async () => {
-      await roll(old)
-      await roll(today)
-    },
-    600_000,
-  )
-
-  test('afterwards no node reports a failure, and a pod on each node reaches the pods on the others', async () => {
-    const [first] = cluster.servers
-    const each = 'jsonpath={range .items[*]}{.status.podIP} {end}'
-    const addresses = (await first!.kubectl(['get', 'pods', '-l', 'app=web', '-o', each])).trim().split(' ')
-    expect(addresses).toHaveLength(3)
-    const fetches = addresses
-      .map((address) => `until timeout 3 wget -qO /dev/null ${address}; do sleep 1; done`)
-      .join('; ')
+  test('forward again, and no node reports a failure', async () => {
+    await roll(today)
     for (const server of cluster.servers) {
-      const pod = scriptPod(`from-${server.name}`, fetches, {
-        restartPolicy: 'Never',
-        nodeName: server.name,
-        mounts: [],
-      })
-      await first!.kubectl(['create', '-f', '-'], { stdin: manifest(pod) })
-      await first!.kubectl([
-        'wait',
-        '--for=jsonpath={.status.phase}=Succeeded',
-        `pod/from-${server.name}`,
-        '--timeout=90s',
-      ])
-      await server.ask('status', '--strict')
+      const isHealthy = () => server.ask('status', '--strict').then(Boolean)
+      await untilEqual<unknown>(`the health of ${server.name}`, () => isHealthy().catch(String), true)
     }
-  }, 300_000)
+  }, 600_000)
 
   test('a pod from before ends and its volume has every file, until its claim is deleted', async () => {
     const [server] = cluster.servers
@@ -124,38 +93,10 @@ describe('a rolling upgrade', () => {
     await until('the volume is gone', async () => (await server!.kubectl(['get', 'pv', '--output', 'name'])) === '')
   }, 120_000)
 
-  test('to a release that means more by its entries: the level goes up when the last server has it', async () => {
-    const texts = {
-      [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${knownFeatureLevel + 1}`,
-      [`generalFeatureLevel = ${generalFeatureLevel}`]: `generalFeatureLevel = ${knownFeatureLevel + 1}`,
-    }
-    const change = { file: 'mesh/log/codec/feature-level.ts', texts }
-    future = await buildRelease(join(folder, 'future'), { change })
-    await roll(future)
-    for (const server of cluster.servers) {
-      await until(`${server.name} has the level`, async () => (await levelOf(server)) === knownFeatureLevel + 1)
-    }
-  }, 900_000)
-
-  test('the release before is refused from then on, and changes nothing', async () => {
-    const third = cluster.servers[2]!
-    writable = cluster.servers.slice(0, 2)
-    await third.end('SIGTERM')
-    await replaceExecutable(third, today)
-    await third.start()
-    expect(await third.ended()).not.toBe(0)
-    expect(await third.logTail()).toContain('upgrade this node')
-    await replaceExecutable(third, future)
-    await third.start()
-    await third.ready()
-    writable = [...cluster.servers]
-    await caughtUp(third)
-  }, 180_000)
-
-  /** As docs/tasks/upgrade.md says it: followers first, the leader last. */
+  /** In the order of docs/tasks/upgrade.md: the learner, the followers, and the leader last. */
   async function roll(executable: string): Promise<void> {
     const leader = await cluster.leader()
-    for (const server of [...cluster.servers.filter((other) => other !== leader), leader]) {
+    for (const server of new Set([learner, ...cluster.servers.filter((other) => other !== leader), leader])) {
       const running = await runningSince(server)
       writable = cluster.servers.filter((other) => other !== server)
       await replaceExecutable(server, executable)
@@ -167,6 +108,31 @@ describe('a rolling upgrade', () => {
       await caughtUp(server)
       const acknowledged = writer.acknowledged.length
       await until('writes go on', async () => writer.acknowledged.length > acknowledged)
+      await expectToReachAll(server)
+      if (server === learner) await untilLeasesAreRenewed()
+    }
+  }
+
+  /** A new pod on this server reaches the pods of all servers, and its API gets their logs. */
+  async function expectToReachAll(server: Server): Promise<void> {
+    const addresses = await list(server, '.status.podIP', 'pods', '-l', 'app=web')
+    expect(addresses).toHaveLength(4)
+    const script = addresses.map((address) => `until timeout 3 wget -qO /dev/null ${address}; do sleep 1; done`)
+    const name = `client-${steps++}`
+    const pod = scriptPod(name, script.join('; '), { restartPolicy: 'Never', nodeName: server.name, mounts: [] })
+    await server.kubectl(['create', '-f', '-'], { stdin: manifest(pod) })
+    await server.kubectl(['wait', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`, '--timeout=90s'])
+    await server.kubectl(['delete', 'pod', name])
+    await server.kubectl(['logs', '-l', 'app=web'])
+  }
+
+  async function untilLeasesAreRenewed(): Promise<void> {
+    const sinceMs = Date.now()
+    for (const server of cluster.servers) {
+      const times = () => list(server, '.spec.renewTime', 'leases', '-n', 'kube-node-lease')
+      await until(`${server.name} sees renewed Leases`, async () =>
+        (await times()).every((time) => Date.parse(time) > sinceMs),
+      )
     }
   }
 
@@ -180,12 +146,10 @@ describe('a rolling upgrade', () => {
   }
 })
 
+const list = async (server: Server, field: string, ...what: string[]): Promise<string[]> =>
+  (await server.kubectl(['get', ...what, '-o', `jsonpath={.items[*]${field}}`])).split(' ')
+
 async function replaceExecutable(server: Server, executable: string): Promise<void> {
   await copyFile(executable, `${server.executable}.new`)
   await rename(`${server.executable}.new`, server.executable)
-}
-
-async function levelOf(server: Server): Promise<number> {
-  const metrics = await server.kubectl(['get', '--raw', '/metrics'])
-  return Number(/^skein_feature_level (\d+)/m.exec(metrics)?.[1])
 }

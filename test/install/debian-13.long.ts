@@ -1,5 +1,5 @@
 /**
- * Debian 13 in a virtual machine, with firewalld and fail2ban as they come: firewalld owns its table, and fail2ban's
+ * Debian 13 on a real host, with firewalld and fail2ban as they come: firewalld owns its table, and fail2ban's
  * nft writes sets that older versions cannot read. Its first boot is without the memory cgroup, as Raspberry Pi OS boots.
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
@@ -81,7 +81,6 @@ beforeAll(async () => {
     files,
     init: 'systemd',
     services: ['firewalld', 'fail2ban', 'python3-systemd'],
-    qemu: {},
   })
   await boot('cgroup_disable=memory')
   expect(await machine.output('nft list table inet firewalld')).toContain('flags owner')

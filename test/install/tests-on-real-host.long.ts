@@ -1,4 +1,4 @@
-// Rotation: bookworm trixie
+// Rotation: bookworm
 /**
  * Runs the worker's tests with root, and the demo's scene, inside a real host. So they meet systemd and cgroup v2, whatever
  * this machine has. SKEIN_GROUP chooses `bookworm` or `trixie`, and the pattern of `scripts/test --long` chooses files.

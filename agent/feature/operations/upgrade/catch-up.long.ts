@@ -1,15 +1,14 @@
-/** Builds a release that knows only feature level 3. */
+/** Builds a future release in which IPv6 needs the next feature level. This build cannot read that level. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { autonomyLabel } from '../../../../api/object/site.ts'
-import { knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
+import { dualStackLevel, knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { buildRelease } from '../../../../test/lab/other-release.ts'
 import { SiteCluster } from '../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../../../../test/lab/sites/upgrade-scene.ts'
-import { until } from '../../../../test/lab/until.ts'
+import { until, untilEqual } from '../../../../test/lab/until.ts'
 import { readState } from './switch/state.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-catch-up-'))
@@ -19,21 +18,34 @@ afterAll(async () => {
   rmSync(root, { recursive: true })
 }, 300_000)
 
+function buildFutureRelease(): Promise<string> {
+  const levels = {
+    [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${knownFeatureLevel + 1}`,
+    [`dualStackLevel = ${dualStackLevel}`]: `dualStackLevel = ${knownFeatureLevel + 1}`,
+  }
+  const change = [
+    { file: 'mesh/log/codec/feature-level.ts', texts: levels },
+    // The leader would wait ten minutes for the absent node.
+    { file: 'mesh/consensus/voter-selection.ts', texts: { 'replaceAfterMs: 600_000': 'replaceAfterMs: 10_000' } },
+  ]
+  return buildRelease(join(root, 'future'), { change })
+}
+
 test('an upgrade survives a power cut, the level waits for confirmation, and a node that was off catches up', async () => {
-  const texts = { [`knownFeatureLevel = ${knownFeatureLevel}`]: 'knownFeatureLevel = 3' }
-  const change = { file: 'mesh/log/codec/feature-level.ts', texts }
-  const executable = await buildRelease(join(root, 'old'), { change })
-  cluster = await SiteCluster.open('catchup', { nodes: 2, publicMembers: 1, acceptsOldNodes: true, executable })
+  const executable = await buildFutureRelease()
+  cluster = await SiteCluster.open('catchup', { nodes: 2, publicMembers: 1, images: [] })
   await cluster.start()
   const scene = new UpgradeScene(cluster)
   const [first, absent] = [scene.first, cluster.servers[1]!]
   const stateOf = ({ dataDirectory }: typeof first) => readState(join(dataDirectory, 'upgrade'))
-  const level = async () => /^skein_feature_level (\d+)/m.exec(await first.kubectl(['get', '--raw', '/metrics']))?.[1]
+  const level = async () => JSON.parse(await first.ask('storage-format', 'status', '-o', 'json')).featureLevel
+  const enableIpv6 = () => first.ask('ipv6', 'enable').then(() => 'enabled', String)
+  const levelBefore = await level()
   await scene.trust()
   await until('the key is stored', async () => (await stateOf(absent)).trustedKeys?.length === 1)
   await absent.end('SIGTERM')
 
-  const next = await scene.release('next')
+  const next = await scene.release('next', { executable })
   await scene.start(dirname(next))
   await until('the trial runs', async () => (await stateOf(first)).trial?.starts === 1, 300_000)
   await first.ready()
@@ -41,16 +53,13 @@ test('an upgrade survives a power cut, the level waits for confirmation, and a n
   await first.start()
   await scene.until('Upgraded')
 
-  await first.kubectl(['label', 'namespace', 'default', `${autonomyLabel}=site`])
-  await until('the status asks for confirmation', async () =>
-    JSON.stringify(await first.status()).includes('upgrade confirm'),
-  )
-  expect(await level()).toBe('3')
+  expect(await enableIpv6()).toContain('skein upgrade confirm')
+  expect(await level()).toBe(levelBefore)
   await first.ask('upgrade', 'confirm')
   await scene.until('Confirmed')
   await expect(first.ask('upgrade', 'rollback')).rejects.toThrow('is confirmed')
-  // The leader waits ten minutes for the absent node.
-  while ((await level()) === '3') await Bun.sleep(10_000)
+  await untilEqual('IPv6', enableIpv6, 'enabled')
+  expect(await level()).toBe(knownFeatureLevel + 1)
 
   await absent.start()
   await scene.until(({ nodes }) => nodes.every(({ phase }) => phase === 'Done'))

@@ -1,8 +1,12 @@
-/** The upgrade that users run: the last release's `skein upgrade` installs this build. */
+// Rotation: 9c356873
+/**
+ * The upgrade that users run: the last release's `skein upgrade` installs this build. SKEIN_GROUP names a commit to start
+ * from instead, such as a development build that clusters run.
+ */
 
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { NumberedWriter } from '../../../../../test/lab/numbered-writer.ts'
-import { releaseExecutable } from '../../../../../test/lab/other-release.ts'
+import { commitExecutable, releaseExecutable } from '../../../../../test/lab/other-release.ts'
 import { SiteCluster } from '../../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../../../../../test/lab/sites/upgrade-scene.ts'
 import { untilEqual } from '../../../../../test/lab/until.ts'
@@ -10,7 +14,8 @@ import { release } from '../../../../framework/release.ts'
 
 setDefaultTimeout(900_000)
 
-const executable = await releaseExecutable()
+const commit = process.env.SKEIN_GROUP
+const executable = await (commit ? commitExecutable(commit) : releaseExecutable())
 let cluster: SiteCluster
 let scene: UpgradeScene
 let writer: NumberedWriter

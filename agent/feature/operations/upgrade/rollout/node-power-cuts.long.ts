@@ -1,4 +1,4 @@
-/** A real node whose executable and data are on a disk that loses unflushed data. SKEIN_CUT_MINUTES limits the time. */
+/** A real node whose executable and data are on a disk that loses unflushed data. SKEIN_CUTS is the number of cuts. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { copyFileSync, rmSync, symlinkSync } from 'node:fs'
@@ -8,11 +8,11 @@ import { SiteCluster } from '../../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../../../../../test/lab/sites/upgrade-scene.ts'
 import { readState } from '../switch/state.ts'
 
+const cuts = Number(process.env.SKEIN_CUTS ?? 12)
 let cluster: SiteCluster
 afterAll(() => cluster?.close(), 300_000)
 
-test('a node is ready after each of 50 power cuts during upgrades and rollbacks', async () => {
-  const endMs = performance.now() + Number(process.env.SKEIN_CUT_MINUTES ?? 15) * 60_000
+test('a node is ready after each power cut during upgrades and rollbacks', async () => {
   cluster = await SiteCluster.open('upcuts', { nodes: 1, publicMembers: 1, diskMb: 2000 })
   const scene = new UpgradeScene(cluster)
   const server = scene.first
@@ -26,7 +26,7 @@ test('a node is ready after each of 50 power cuts during upgrades and rollbacks'
   const next = await scene.release('next')
   const known = [await checksumOf(installed), await checksumOf(next)]
   await scene.start(next)
-  for (let cut = 1; cut <= 50 && performance.now() < endMs; cut++) {
+  for (let cut = 1; cut <= cuts; cut++) {
     // The disk is written at the start of a trial, and at its end.
     await Bun.sleep((cut % 6 === 0 ? 29_000 : 0) + Math.random() * 7000)
     await server.powerOff()

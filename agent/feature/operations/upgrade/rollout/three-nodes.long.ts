@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { pageLink, Visit } from '../../../../../test/dashboard/visit.ts'
 import { openBrowser } from '../../../../../test/lab/browser.ts'
 import { buildRelease } from '../../../../../test/lab/other-release.ts'
+import { finishRequests, startRequests } from '../../../../../test/lab/sites/pod-requests.ts'
 import { RequestStream } from '../../../../../test/lab/sites/request-stream.ts'
 import { SiteCluster } from '../../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene, webPort } from '../../../../../test/lab/sites/upgrade-scene.ts'
@@ -35,6 +36,9 @@ test('a release needs a trusted key, and a dry run changes nothing', async () =>
 test('one command upgrades all nodes and one rolls them back, while pods keep serving', async () => {
   const { uplink, number } = cluster.sites[1]!
   const urls = [2, 3].map((last) => `http://192.168.${number}.${last}:${webPort}/`)
+  const selector = `--field-selector=spec.nodeName=${scene.first.name}`
+  const far = await scene.first.kubectl(['get', 'pods', selector, '-o', 'jsonpath={.items[0].status.podIP}'])
+  await startRequests(scene.first, 'n2', { 'service-by-name': 'http://web/', 'pod-in-other-site': `http://${far}/` })
   using requests = new RequestStream(uplink, urls, { intervalMs: 200, timeoutMs: 5000 })
   const args = ['upgrade', good, '--min-healthy', '30s', '--data-dir', scene.first.dataDirectory]
   const [{ exitCode, stdout }] = await Promise.all([
@@ -45,9 +49,16 @@ test('one command upgrades all nodes and one rolls them back, while pods keep se
   expect([exitCode, await scene.checksums()]).toEqual([0, [await checksumOf(good)]])
   await scene.first.ask('upgrade', 'rollback')
   await scene.until('RolledBack')
+  const fromPods = await finishRequests(scene.first, ['n2'])
+  await scene.first.kubectl(['delete', 'pod', 'client-n2'])
   expect([await scene.checksums(), await scene.containerIds()]).toEqual([original, containers])
+  expect(Object.values(fromPods).map(({ failed }) => failed)).toEqual([0, 0])
   const outcomes = requests.since(0)
-  console.log({ requests: outcomes.length, slowestMs: Math.max(...outcomes.map(({ durationMs }) => durationMs)) })
+  console.log({
+    requests: outcomes.length,
+    slowestMs: Math.max(...outcomes.map(({ durationMs }) => durationMs)),
+    fromPods,
+  })
   expect(outcomes.filter(({ page }) => page === undefined)).toEqual([])
 })
 

@@ -1,7 +1,6 @@
-/** Key rotation with an edge node, and with a node of release 0.2.0, which cannot rotate keys. */
+/** Key rotation with an edge node. */
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { Lab } from '../../lab/lab.ts'
-import { releaseExecutable } from '../../lab/other-release.ts'
 import { manifest, scriptPod } from '../../lab/script-pod.ts'
 import { untilEqual } from '../../lab/until.ts'
 import { keyIdOf, keyringOf, keyringPath, saveCa, statusOf } from './key-lab.ts'
@@ -9,7 +8,6 @@ import { keyIdOf, keyringOf, keyringPath, saveCa, statusOf } from './key-lab.ts'
 setDefaultTimeout(400_000)
 
 const equipment = { images: ['busybox'], flags: ['--dht', 'none'] }
-const executable = await releaseExecutable('0.2.0')
 let lab: Lab
 beforeEach(async () => {
   lab = await Lab.forTest('keys')
@@ -40,20 +38,4 @@ test("an edge node's pods get new tokens, and a quarantined edge node can be adm
   await peer.ask('keys', 'admit', 's2')
   await expectCurrentToken()
   expect(await Bun.file(keyringPath(edge)).exists()).toBe(false)
-})
-
-test('a node of release 0.2.0 prevents a rotation, unless it is the stolen node', async () => {
-  const [old, peer] = [
-    await lab.publicServer('s1', 1, { ...equipment, executable }),
-    await lab.publicServer('s2', 2, equipment),
-  ]
-  // The old node is the learner: removing a sole voter of 0.2.0 loses the quorum, and 0.2.0 runs only with 0.1.0 or 0.3.0.
-  await peer.up(['--disable-secrets-encryption'])
-  await old.up(['--join', await peer.token()])
-  expect(await peer.ask('keys', 'rotate').catch(String)).toContain('upgrade s1')
-  expect((await keyringOf(peer)).format).toBe(1)
-  expect(await peer.ask('keys', 'rotate', '--stolen', 's1', '--since', 'now', '--retire-after', '0s')).toContain(
-    'complete',
-  )
-  expect((await keyringOf(old)).format).toBe(1)
 })
