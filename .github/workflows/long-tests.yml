@@ -5,6 +5,10 @@ on:
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:
+    inputs:
+      arguments:
+        description: The arguments of scripts/test
+        default: --rotation --minutes 210
   workflow_call:
     inputs:
       arguments:
@@ -28,27 +32,33 @@ jobs:
 
   tests:
     runs-on: ubuntu-latest
-    # Four hours of tests, and the builds without a cache.
+    # GitHub's limit for a job.
     timeout-minutes: 360
     container:
       # The mirror tests copy this system's PostgreSQL into virtual machines with Debian 12.
       image: debian:12
       options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
+      volumes:
+        - /proc:/host/proc:ro
+        - /usr/local/lib/android:/host/unused/android
+        - /usr/share/dotnet:/host/unused/dotnet
     env:
       RESULTS: scripts/testing/release/results.tsv
+      PROGRAMS: |
+        ~/.cache/skein/*
+        !~/.cache/skein/test-logs
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git zstd && git config --global --add safe.directory '*'
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git npm procps zstd && git config --global --add safe.directory '*'
+      # The tests' programs and machines need the space. Large labs need the neighbour table, which only the host's namespace can enlarge.
+      - name: Make room on the runner
+        continue-on-error: true
+        run: |
+          rm -rf /host/unused/*/*
+          nsenter --net=/host/proc/1/ns/net sysctl net.ipv4.neigh.default.gc_thresh3=16384 net.ipv4.neigh.default.gc_thresh2=8192
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - uses: actions/cache@v4
-        with:
-          path: ~/.cache/skein
-          key: long-tests-${{ hashFiles('test/conformance/**', 'scripts/payload/**', 'scripts/inputs.lock', 'scripts/releases.json') }}
       # The workflow cannot commit, so a cache carries its results to the next night and to the release.
       - uses: actions/cache/restore@v4
         id: results
@@ -57,14 +67,37 @@ jobs:
           key: results-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: results-
       - run: git show "HEAD:$RESULTS" | sort --unique --output "$RESULTS" - "$RESULTS"
-      - run: .ci/run $ARGUMENTS
+      - name: The rotation must have passed before the gate starts
+        if: inputs.arguments == '--release'
+        run: |
+          scripts/test --release --list >"$RUNNER_TEMP/gate"
+          if grep 'blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # A cache cannot change, and each night builds other programs, so each run saves its own. A tag can read those of the default branch.
+      - uses: actions/cache/restore@v4
+        id: programs
+        with:
+          path: ${{ env.PROGRAMS }}
+          key: long-tests-${{ hashFiles('scripts/inputs.lock') }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: long-tests-${{ hashFiles('scripts/inputs.lock') }}-
+      - id: tests
+        run: .ci/run $ARGUMENTS
+        # Leaves time to save the results, from which a new attempt resumes.
+        timeout-minutes: 320
         env:
           ARGUMENTS: ${{ inputs.arguments || '--rotation --minutes 210' }}
       - uses: actions/cache/save@v4
-        if: always()
+        if: always() && steps.tests.outcome != 'skipped'
         with:
           path: ${{ env.RESULTS }}
           key: ${{ steps.results.outputs.cache-primary-key }}
+      - uses: actions/cache/save@v4
+        if: always() && steps.tests.outcome != 'skipped'
+        with:
+          path: ${{ env.PROGRAMS }}
+          key: ${{ steps.programs.outputs.cache-primary-key }}
       - uses: actions/upload-artifact@v4
         if: always()
         with:

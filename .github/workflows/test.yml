@@ -18,11 +18,17 @@ jobs:
       # The tests create namespaces and run containers, whose overlays cannot be on the container's own overlay.
       options: --privileged --init --cgroupns=host --volume /dev:/dev --volume /tmp --volume /var/tmp --volume /lib/modules:/lib/modules:ro
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git && git config --global --add safe.directory '*'
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git zstd && git config --global --add safe.directory '*'
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/skein/*
+            !~/.cache/skein/test-logs
+          key: test-${{ hashFiles('scripts/inputs.lock', 'scripts/payload/**') }}
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -12,7 +12,7 @@ export const maxManifestBytes = 64 * 1024
 export interface ReleaseFile {
   /** A file name without a directory. */
   name: string
-  /** `executable`, `client`, `deb`, `sbom`, `installer` or `inputs`. Later releases may add kinds. */
+  /** `executable`, `client`, `deb`, `sbom`, `installer`, `key` or `inputs`. Later releases may add kinds. */
   kind: string
   /** Such as `linux-x64` or `darwin-arm64`. Absent if the file suits every architecture. */
   target?: string

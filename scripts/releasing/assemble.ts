@@ -1,6 +1,5 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { SigningKey } from '../../agent/release/signature.ts'
 import { type ClientTarget, clientName } from '../executable/client.ts'
 import { debianNames, type Target } from '../payload/packages.ts'
 import { sbomSuffix } from './sbom.ts'
@@ -17,20 +16,18 @@ interface ReleasePlan extends Omit<UnsignedRelease, 'files'> {
 }
 
 /** Creates the release's directory. It appears only when it is complete and signed. */
-export async function assembleRelease({
-  targets,
-  build,
-  clients,
-  saveInputs,
-  ...release
-}: ReleasePlan): Promise<SigningKey> {
+export async function assembleRelease({ targets, build, clients, saveInputs, ...release }: ReleasePlan): Promise<void> {
   const { folder, keyFile, version } = release
   const key = readSigningKey(keyFile)
   if (existsSync(folder)) throw new Error(`${folder} already exists; remove it, or choose another directory with --out`)
   mkdirSync(dirname(folder), { recursive: true })
   const staging = mkdtempSync(`${folder}.new-`)
   try {
-    const files: UnsignedRelease['files'] = [{ name: 'install.sh', kind: 'installer' }]
+    const files: UnsignedRelease['files'] = [
+      { name: 'install.sh', kind: 'installer' },
+      { name: 'release-key.pub', kind: 'key' },
+    ]
+    writeFileSync(join(staging, 'release-key.pub'), `${key.text}\n`)
     const installer = readFileSync(join(import.meta.dir, 'install.sh'), 'utf8').replace('@SIGNING_KEY@', key.text)
     writeFileSync(join(staging, 'install.sh'), installer, { mode: 0o755 })
     for (const target of targets) {
@@ -53,7 +50,6 @@ export async function assembleRelease({
     await signRelease({ ...release, folder: staging, files })
     chmodSync(staging, 0o755)
     renameSync(staging, folder)
-    return key
   } finally {
     rmSync(staging, { recursive: true, force: true })
   }

@@ -87,7 +87,7 @@ test("installs the executable for the machine's architecture, from a URL or a di
 
 test('the checksums cover every artefact', async () => {
   const checked = await output(['env', '-C', good.folder, 'sha256sum', '--check', 'SHA256SUMS'])
-  expect(checked.trim().split('\n')).toHaveLength(18)
+  expect(checked.trim().split('\n')).toHaveLength(19)
 })
 
 test.each([

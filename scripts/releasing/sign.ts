@@ -10,7 +10,7 @@ const checksumsName = 'SHA256SUMS'
 export interface UnsignedRelease {
   /** Contains the files, and receives the manifest, the checksums and their signatures. */
   folder: string
-  /** A private key with its `.pub` file beside it, or the `.pub` file of a key in ssh-agent. */
+  /** A private key, or the `.pub` file of a key in ssh-agent. */
   keyFile: string
   version: string
   commit: string
@@ -22,8 +22,11 @@ export function readSigningKey(keyFile: string): SigningKey {
   if (!Bun.which('ssh-keygen')) throw new Error('signing needs ssh-keygen; install the package openssh-client')
   if (!existsSync(keyFile)) throw new Error(`${keyFile} does not exist; create a key with: ssh-keygen -t ed25519`)
   const file = keyFile.endsWith('.pub') ? keyFile : `${keyFile}.pub`
-  if (!existsSync(file)) throw new Error(`${file} does not exist; print its content with: ssh-keygen -y -f ${keyFile}`)
-  return parseSigningKey(readFileSync(file, 'utf8'))
+  if (existsSync(file)) return parseSigningKey(readFileSync(file, 'utf8'))
+  const { success, stdout, stderr } = Bun.spawnSync(['ssh-keygen', '-y', '-P', '', '-f', keyFile])
+  if (success) return parseSigningKey(stdout.toString())
+  const expected = `${keyFile} must be a whole private key, and needs ${file} beside it if it has a passphrase`
+  throw new Error(`${expected}: ${stderr.toString().trim()}`)
 }
 
 /** Writes `release.json`, `SHA256SUMS` and a `.sig` file for each, and verifies the signatures as a node would. */

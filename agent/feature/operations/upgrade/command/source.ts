@@ -25,12 +25,26 @@ export async function readText(place: string, isUrl = false): Promise<string> {
   }
 }
 
+/**
+ * Nodes may download days later, when an address such as GitHub's `latest/download` has moved on to another release.
+ * So this follows the manifest's redirects within the server. Those to other servers or with a query may expire.
+ */
+async function permanentUrl(directory: string, redirectsLeft: number = limits.maxRedirects): Promise<string> {
+  const url = new URL(urlOf(directory, manifestName))
+  // The caller reports a failure when it reads the manifest.
+  using response = await request(url, { ...limits, maxRedirects: 0 }).catch(() => undefined)
+  const next = URL.parse(response?.headers.get('location') ?? '', url.href)
+  if (redirectsLeft === 0 || next?.origin !== url.origin || next.href === url.href) return directory
+  if (urlProblem(next.href) || !next.href.endsWith(`/${manifestName}`)) return directory
+  return permanentUrl(next.href.slice(0, -manifestName.length), redirectsLeft - 1)
+}
+
 /** `source` is a release's directory or a file in it, or the URL of the directory or of its manifest. */
 export async function readRelease(source: string): Promise<SignedManifest & { url?: string; directory?: string }> {
   if (source.includes('://')) {
     const problem = urlProblem(source)
     if (problem) throw new CommandError(problem, usageStatus)
-    const url = source.endsWith(`/${manifestName}`) ? source.slice(0, -manifestName.length) : source
+    const url = await permanentUrl(source.endsWith(`/${manifestName}`) ? source.slice(0, -manifestName.length) : source)
     const read = (name: string) => readText(urlOf(url, name), true)
     return { url, manifest: await read(manifestName), signature: await read(signatureName) }
   }
