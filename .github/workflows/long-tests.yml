@@ -67,11 +67,12 @@ jobs:
           key: results-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: results-
       - run: git show "HEAD:$RESULTS" | sort --unique --output "$RESULTS" - "$RESULTS"
-      - name: The rotation must have passed before the gate starts
+      # The gate would fail for these too, but only after its builds or its tests.
+      - name: The bundled programs must be current, and the rotation must have passed
         if: inputs.arguments == '--release'
         run: |
-          scripts/test --release --list >"$RUNNER_TEMP/gate"
-          if grep 'blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
+          { scripts/lock --check || true; scripts/test --release --list; } | tee "$RUNNER_TEMP/gate"
+          if grep -E 'OUTDATED|blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
