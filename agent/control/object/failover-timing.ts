@@ -42,7 +42,9 @@ export const freezeAfterMs = 15_000
 
 /** From the moment that a server is found silent, shortly before it gets the verdict `dead`, until it is fenced. */
 export const fencedAfterMs = 30_000
-/** The part of that wait for which probes must show the silence. It is known only up to the last round. */
+/** The rest of that wait when the server gets its verdict. */
+export const fencedAfterVerdictMs = fencedAfterMs - reportRounds * roundMs
+/** The part of `fencedAfterMs` for which probes must show the silence. It is known only up to the last round. */
 export const provenSilenceMs = fencedAfterMs - slowRoundMs - roundMs
 
 /** After an ordinary power cut, a copy seems to lack its interval and at most this: a slow transfer, and the link's timeout. */

@@ -38,7 +38,7 @@ test.each<[string, NodeFacts['health'], Member[], number | undefined]>([
   ['manual', 'out-of-service', [manual], 0],
   ['mirrored', 'dead', [mirror], 0],
   ['mirrored and copied', 'dead', [mirror, auto], 35_000],
-  ['bound', 'dead', [bound(auto)], 20_000],
+  ['bound', 'dead', [bound(auto)], 17_000],
   ['bound and unbound', 'dead', [bound(auto), auto], 35_000],
 ])('the wait of %s volumes whose primary has been %s for 10 s', (_, health, set, dueInMs) => {
   expect<unknown>(failoverDueInMs(set, nodes({ a1: { health, forMs: 10_000 } }).get('a1')!)).toBe(dueInMs)

@@ -1,7 +1,7 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
 
 import { modeOf, type ReplicatedVolume, siteOwnerOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
-import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
+import { fencedAfterVerdictMs } from '../../../../control/object/failover-timing.ts'
 import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
 import { choose } from './choice.ts'
@@ -46,7 +46,7 @@ export function failoverDueInMs(set: readonly Omit<Member, 'reports'>[], primary
   if (primary.health === 'out-of-service') return 0
   if (primary.health !== 'dead' || !set.every(movesAutomatically)) return undefined
   if (primary.fence === 'complete') return 0
-  const delayMs = set.every(siteOwnerOf) ? fencedAfterMs : copiedFailoverDelayMs
+  const delayMs = set.every(siteOwnerOf) ? fencedAfterVerdictMs : copiedFailoverDelayMs
   return set.every((member) => modeOf(member) === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
 }
 

@@ -7,7 +7,7 @@ import { holdersOf, siteOwnerOf } from '../../../../../api/object/volume-kind.ts
 import type { Node, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { planEviction } from '../../../../control/controller/node/eviction-plan.ts'
 import { gracePeriodMs } from '../../../../control/controller/node/lifecycle.ts'
-import { fencedAfterMs, hostIsResetAfterMs, reactionMs } from '../../../../control/object/failover-timing.ts'
+import { fencedAfterVerdictMs, hostIsResetAfterMs, reactionMs } from '../../../../control/object/failover-timing.ts'
 import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
@@ -98,8 +98,8 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   const { to, lossSeconds } = forecast
   // An ordinal waits for the fence even if its mirrors do not.
   const isOrdinal = controllerOf(pod)?.kind === 'StatefulSet' && usesSiteLog(namespaceOf(pod), scenario)
-  const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterMs : 0)
-  const waitsOnlyForFence = delayMs === fencedAfterMs && set.every(siteOwnerOf)
+  const delayMs = Math.max(volumesDelayMs, isOrdinal ? fencedAfterVerdictMs : 0)
+  const waitsOnlyForFence = delayMs === fencedAfterVerdictMs && set.every(siteOwnerOf)
   const hasOnlyMirrors = !set.some(awaitsFence) && set.length === claimNamesOf(pod).length
   const verdictMs = isFast ? reactionMs : gracePeriodMs
   return {
