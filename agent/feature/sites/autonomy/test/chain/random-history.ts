@@ -20,6 +20,11 @@ export const randomHistory: History = {
     await shop.heal()
     // The prediction leaves out the wait of a server that has just booted.
     await shop.until((2 * bootMs) / 1000, () => shop.servers.every((server) => server.uptimeMs() > bootMs))
+    // A witness counts in the prediction only once it has responded for long enough to replace its stand-in.
+    if (shop.shape.thirdVote === 'witness')
+      await shop.until(160, () =>
+        shop.servers.every((one) => one.siteLogs?.own?.status.arbiter?.startsWith('witness/')),
+      )
     await shop.wait(0, 10)
     // A Node can turn Unknown just after the repair, until the modelled worker's next heartbeat.
     await shop.until(30, () => onMain(shop.world, nodes).every((node) => readiness(node) === 'True'))
