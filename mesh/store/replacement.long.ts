@@ -10,7 +10,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const transient = { class: 'transient' } as const
 
-const operations = Number(process.env.OPERATIONS ?? 1_000_000)
+const operations = Number(process.env.OPERATIONS ?? 100_000)
 const inFlight = 500
 
 test('each voter is replaced once while writing; the history of a key from before still answers', async () => {

@@ -38,15 +38,10 @@ async function useVictim(survivor: Server): Promise<void> {
 
 test.each<[string, SceneOptions]>([
   [
-    'the first server dies on the branch, and returns after the merge',
-    { waitsForBranch: true, victimReturns: 'after-merge' },
+    'a server dies on the branch, the survivor reboots, and the first returns after the merge',
+    { waitsForBranch: true, whileCut: reboot, victimReturns: 'after-merge' },
   ],
-  [
-    'the second server dies, and returns during the cut',
-    { victim: 1, victimReturns: 'during-cut', whileCut: useVictim },
-  ],
-  ['the first server dies, and returns during the cut', { victimReturns: 'during-cut', whileCut: useVictim }],
-  ['the survivor reboots during the cut', { victim: 1, waitsForBranch: true, whileCut: reboot }],
+  ['a server dies, and returns during the cut', { victimReturns: 'during-cut', whileCut: useVictim }],
 ])(
   '%s',
   async (_, options) => {

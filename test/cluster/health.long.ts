@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { writePrivateFile } from '../../mesh/identity/private-file.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
+import { leaderOf } from '../lab/leader.ts'
 import {
   askAcross,
   conditionOf,
@@ -14,6 +15,7 @@ import {
 } from '../lab/pod-paths.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
+import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
 setDefaultTimeout(600_000)
@@ -43,7 +45,8 @@ beforeAll(async () => {
   await untilHealthy()
 })
 
-afterAll(() => cluster.close())
+let closeCluster = () => cluster.close()
+afterAll(() => closeCluster())
 
 test('no alarm without outside DNS, under a default-deny policy, for a peer that is off, or after standing still', async () => {
   const spec = { podSelector: {}, policyTypes: ['Ingress', 'Egress'] }
@@ -122,9 +125,22 @@ test('a name server that has worked and stops', async () => {
   await s1.kubectl(['delete', 'configmap', '-n', 'kube-system', 'kube-dns'])
 })
 
+test('an agent that is killed leaves no device of its probes', async () => {
+  const devices = async () => (await s1.host.output(['ip', '-o', 'link'])).match(/vethsk/g)?.length ?? 0
+  expect(await devices()).toBe(2)
+  await s1.end('SIGKILL')
+  await untilEqual('its devices', devices, 0)
+})
+
 test('a store that has stopped shows in status, at port 10256 and in the Node', async () => {
-  const leader = await cluster.leader()
-  const server = leader === s3 ? s2 : s3
+  // The servers of one site compare each minute's checkpoint. Between sites, that can take a quarter of an hour.
+  await cluster.close()
+  const site = await SiteCluster.open('stopped-store', { nodes: 3, perSite: 3, images: [] })
+  closeCluster = () => site.close()
+  await site.start()
+  const leader = await leaderOf(site.servers)
+  await leader.writeKubeconfig()
+  const server = site.servers.find((one) => one !== leader)!
   const healthz = () =>
     server.host.output(['curl', '-so', '/dev/null', '-w', '%{http_code}', 'http://127.0.0.1:10256/healthz'])
   expect(await healthz()).toBe('200')
@@ -138,11 +154,16 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
   const { lastRepair, view: file } = dataDirectoryAt(server.dataDirectory)
   await writePrivateFile(lastRepair, JSON.stringify({ format: 1, file, atMs: Date.now() }))
   await server.start()
-  // Sites compare one checkpoint in eight, and every checkpoint once the idle cluster has paused its Lease renewals.
+  let writes = 0
   await until(
     'the store stops',
-    async () => (await failingOn(server).catch((): string[] => [])).includes('store'),
-    1_200_000,
+    async () => {
+      // Only a write reaches a checkpoint.
+      await Bun.sleep(5000)
+      await leader.kubectl(['create', 'configmap', `write-${writes++}`])
+      return (await failingOn(server).catch((): string[] => [])).includes('store')
+    },
+    300_000,
   )
   expect((await server.status())!.parts).toContainEqual(expect.objectContaining({ name: 'store', state: 'failed' }))
   expect([await exitCodeOf(server, 'status'), await healthz()]).toEqual([1, '503'])
@@ -150,11 +171,4 @@ test('a store that has stopped shows in status, at port 10256 and in the Node', 
     'the Node is not Ready',
     async () => (await conditionOf(leader, 'Ready', server.name))?.status === 'Unknown',
   )
-}, 1_500_000)
-
-test('an agent that is killed leaves no device of its probes', async () => {
-  const devices = async () => (await s1.host.output(['ip', '-o', 'link'])).match(/vethsk/g)?.length ?? 0
-  expect(await devices()).toBe(2)
-  await s1.end('SIGKILL')
-  await untilEqual('its devices', devices, 0)
 })

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type LocalApi, startLocalApi } from '../../api/local/local-api.ts'
 import { isReason } from '../../api/object/api-error.ts'
-import { configmaps, namespaces, services } from '../../api/schema/generated/resources.ts'
+import { configmaps, namespaces, serviceaccounts, services } from '../../api/schema/generated/resources.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import type { MemberLog } from '../../mesh/log/member-log.ts'
 import { MemoryNetwork } from '../../mesh/log/test/memory-transport.ts'
@@ -124,12 +124,33 @@ test('while the leader dies: no request is done twice, none is answered with its
     }
     return current.data!.n
   }
+  /** Requests that name no resourceVersion: a repeated one would add a second entry or object, or find nothing to delete. */
+  const append = async ({ api, id }: Peer) => {
+    const accounts = api.client('test').resource(serviceaccounts, 'default')
+    const [name, labels] = [`list-${id}`, { client: id }]
+    await accounts.create({ metadata: { name }, imagePullSecrets: [{ name: 'first' }] })
+    let rounds = 0
+    for (; isCounting; rounds++) {
+      await accounts.patch(name, [{ op: 'add', path: '/imagePullSecrets/-', value: { name: `s${rounds}` } }], {
+        type: 'json',
+      })
+      const { metadata } = await accounts.create({ metadata: { generateName: 'generated-', labels } })
+      await accounts.delete(metadata!.name!)
+    }
+    expect((await accounts.get(name)).imagePullSecrets).toHaveLength(1 + rounds)
+    expect((await accounts.list({ labelSelector: `client=${id}` })).items).toEqual([])
+  }
+  let isCounting = true
   const leader = peers.find(({ log }) => log.leadership.role === 'leader')!
   const others = peers.filter((peer) => peer !== leader)
-  const counting = Promise.all(others.map(count))
+  const counting = Promise.all(others.map(count)).finally(() => {
+    isCounting = false
+  })
+  const appending = Promise.all(others.map(append))
   await begun.promise
   network.cut(leader.id)
   expect(await counting).toEqual(others.map(() => `${writes}`))
+  await appending
   const [one, two] = others as [Peer, Peer]
   for (const peer of others) {
     const seen = await (peer === one ? two : one).api

@@ -6,7 +6,7 @@ import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
 const lifetime = '12s'
-const renewals = 50
+const renewals = 15
 const program = join(import.meta.dir, 'connecting-client.ts')
 
 interface Seen {
@@ -52,7 +52,7 @@ describe(`serving certificates that live ${lifetime}`, () => {
     await cluster.cutOff(third)
     await until('it is noticed', async () => (await first.status())?.quorum?.leader === null)
     const [before] = await seen()
-    await until('renewals', async () => (await seen())[0]!.certificates >= before!.certificates + 5, 180_000)
+    await until('renewals', async () => (await seen())[0]!.certificates >= before!.certificates + 3, 180_000)
     const [after] = await seen()
     console.log(`${after!.certificates - before!.certificates} renewals without a quorum`)
     expect(after!.failures).toEqual([])

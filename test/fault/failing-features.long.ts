@@ -111,19 +111,27 @@ test('a feature that keeps crashing the agent is held back', async () => {
 
 const optional = nodeFeatures.entries.filter(({ isOptional }) => isOptional).map(({ feature }) => feature.name)
 
-test.each(optional)('while %s hangs or throws, the node responds, votes and names it', async (name) => {
+test('while each feature hangs or throws, the node responds, votes and names it', async () => {
+  const hanging = (names: string[]) => names.map((name) => `${name} hangs`).join('\n')
   // Without the third voter, each write needs this node's vote.
   await cluster.servers[2]!.end('SIGTERM')
-  await inject(`${name} hangs`)
+  await inject(hanging(optional))
   await restart(node)
-  await untilWarning('component-starting', name)
-  await untilWritten()
-  await inject(`${name} throws`)
-  await untilWarning('feature-failed', name)
-  await untilWritten()
-  expect(await node.kubectl(['get', '--raw', '/metrics'])).toContain(`code="feature-failed",subject="${name}"`)
-  await inject('')
-  await until('all features run', async () => (await node.status())?.inactiveFeatures?.length === 0)
+  // A feature needs only those before it, so they are released in their order.
+  for (const [index, name] of optional.entries()) {
+    await untilWarning('component-starting', name)
+    await untilWritten()
+    const later = hanging(optional.slice(index + 1))
+    await inject(`${name} throws\n${later}`)
+    await untilWarning('feature-failed', name)
+    await untilWritten()
+    expect(await node.kubectl(['get', '--raw', '/metrics'])).toContain(`code="feature-failed",subject="${name}"`)
+    await inject(later)
+    await until(
+      `${name} runs`,
+      async () => (await node.status())?.inactiveFeatures?.every((one) => one.name !== name) === true,
+    )
+  }
 })
 
 // This is last, because afterwards a node would install the release again whenever a test replaces its executable.

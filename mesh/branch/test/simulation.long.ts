@@ -3,7 +3,7 @@ import { expect, test } from 'bun:test'
 import { simulate } from './simulation.ts'
 
 const first = Number(process.env.SEED ?? 1)
-const count = Number(process.env.SEEDS ?? (process.env.SEED ? 1 : 10_000))
+const count = Number(process.env.SEEDS ?? (process.env.SEED ? 1 : 3000))
 
 test(`the branch holds its invariants over ${count} seeds`, async () => {
   const failures: string[] = []

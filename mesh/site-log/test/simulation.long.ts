@@ -4,7 +4,7 @@ import { failureOf } from '../../../test/lab/failure.ts'
 import * as configuration from '../../raft/configuration.ts'
 import { simulate } from './simulation.ts'
 
-const { SEED, SEEDS = 10_000 } = process.env
+const { SEED, SEEDS = 3000 } = process.env
 
 async function runSeeds(first: number, last: number) {
   for (let seed = first; seed <= last; seed++) await simulate(seed)

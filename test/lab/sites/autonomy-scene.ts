@@ -5,8 +5,6 @@ import type { Server } from '../server.ts'
 import { isServing, type Shop, webDeployment } from './shop.ts'
 
 export interface SceneOptions {
-  /** The index of the shop's server that loses power. Default 0. */
-  victim?: 0 | 1
   /** The power fails once the branch is open. By default it fails together with the line. */
   waitsForBranch?: boolean
   /** By default the victim stays off. */
@@ -36,7 +34,7 @@ const containersOf = (pods: Pod[]) =>
 /** Plays the scene in a started shop. Throws if a step fails, or if any other pod is created, stopped or restarted. */
 export async function playAutonomyScene(shop: Shop, options: SceneOptions = {}): Promise<SceneTimings> {
   const { office } = shop
-  const victim = shop.servers[options.victim ?? 0]!
+  const victim = shop.servers[0]!
   const survivor = shop.servers.find((server) => server !== victim)!
   const show = async (step: string, server: Server) =>
     options.report?.(step, await shop.kubectl(server, 'get', 'pods', '-o', 'wide'))

@@ -1,4 +1,3 @@
-// Rotation: default
 import { expect, test } from 'bun:test'
 import { firstPairSeed } from './pairs.ts'
 import { timings } from './releases.ts'

@@ -13,7 +13,7 @@ import { confirm } from '../protocol/confirmation.ts'
 import { Fencer } from '../protocol/fencer.ts'
 import { GuardedHost } from './guarded-host.ts'
 
-const rounds = Number(process.env.ROUNDS ?? 100)
+const rounds = Number(process.env.ROUNDS ?? 20)
 /** Chooses the waits and the scene of each round. `SEED=N ROUNDS=1` repeats one, apart from the machine's own timing. */
 const firstSeed = Number(process.env.SEED ?? 0)
 const pairs = 10

@@ -1,4 +1,3 @@
-// Rotation: default
 import { expect, test } from 'bun:test'
 
 const seeds = Number(process.env.SEEDS ?? 1000)
