@@ -1,4 +1,5 @@
 /** Kubernetes' tests beyond those of conformance that need no cloud. Those of CSI, devices and autoscalers have files of their own. */
+import { isCgroupV2 } from '../lab/cgroups.ts'
 import type { TestChoice } from './run.ts'
 
 const usual = '!Conformance && !Disruptive && !Flaky && !DRA'
@@ -41,6 +42,7 @@ export const excused: Record<string, string> = {
   'should check kube-proxy urls': "it asks kube-proxy's own port, 10249",
   'health handlers should contain necessary checks': "it wants the names of kube-apiserver's inner steps",
   NativeHistograms: 'metrics are served as text alone',
+  ...(!isCgroupV2 && { 'sig-node. Pod Level Resources': 'with cgroup v1, each starts a pod and then skips itself' }),
 }
 
 /** What `TestChoice.skip` has to hold in the lab. */
