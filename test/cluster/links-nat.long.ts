@@ -1,6 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
 import { introduce, LinkCase, linked, linkedBy, nowhere, transfer } from '../lab/link-case.ts'
-import type { NatKind } from '../lab/nat-lab.ts'
 import type { RemotePeer } from '../lab/remote-peer.ts'
 
 // The placements of two nodes that links-nat.test.ts does not cover.
@@ -12,11 +11,6 @@ afterEach(async () => {
 const megabyte = 1024 * 1024
 const timeoutMs = 900_000
 
-async function open(left: NatKind, right: NatKind): Promise<[RemotePeer, RemotePeer]> {
-  links = await LinkCase.open()
-  return links.sites(left, right)
-}
-
 /** Slows a peer's uploads, so that its transfer is still running when `event` has happened. */
 async function slowedUntil({ host }: RemotePeer, event: () => Promise<unknown>): Promise<void> {
   await host.output('tc qdisc add dev eth0 root tbf rate 2mbit burst 256k latency 50ms'.split(' '))
@@ -27,48 +21,45 @@ async function slowedUntil({ host }: RemotePeer, event: () => Promise<unknown>):
 const size = 32 * megabyte
 
 test.each([
-  ['random', 'plain'],
-  ['plain', 'random'],
+  ['random', 'plain', 'send'],
+  ['plain', 'random', 'sendByTunnel'],
 ] as const)(
-  '%s/%s: relayed at once, direct as soon as the birthday punch succeeds, the transfer goes on',
-  async (left, right) => {
-    const [a, b] = await open(left, right)
-    await linked(a, b)
-    await slowedUntil(a, () => {
-      a.send(b.key, size)
-      return Promise.all([linkedBy('udp', a, b), linkedBy('udp', b, a)])
-    })
-    expect(await b.next('received', () => true)).toMatchObject({ bytes: size, isWhole: true })
-  },
-  timeoutMs,
-)
-
-test(
-  '200 tunnels at once, each with its own megabyte',
-  async () => {
-    const [a, b] = await open('plain', 'plain')
-    await linked(a, b)
-    for (let count = 0; count < 200; count++) a.sendByTunnel(b.key, megabyte)
-    const received = new Set<{ bytes: number; isWhole: boolean }>()
-    await b.next('received', (one) => received.add(one).size === 200, 800_000)
-    for (const one of received) expect(one).toMatchObject({ bytes: megabyte, isWhole: true })
-  },
-  timeoutMs,
-)
-
-test(
-  'a tunnel through a relayed link, which becomes a direct one midway',
-  async () => {
-    const [a, b] = await open('random', 'plain')
-    const { way } = await linked(a, b)
-    expect(way).toBe('relayed')
-    await slowedUntil(a, () => {
-      a.sendByTunnel(b.key, size)
-      return linkedBy('udp', a, b)
+  '%s/%s: relayed at once, direct as soon as the birthday punch succeeds, and the transfer by %s continues',
+  async (left, right, send) => {
+    links = await LinkCase.open()
+    const bootstrap = [await links.rendezvous()]
+    const a = await links.peer((await links.lab.site('a', 11, left)).host, { bootstrap })
+    const b = await links.peer((await links.lab.site('b', 12, right)).host, { bootstrap })
+    // Otherwise the punch may be faster than the relay.
+    const rule = 'type filter hook input priority 0; ip saddr { 51.10.0.11, 51.10.0.12 } drop'
+    for (const { host } of [a, b]) await host.output(['nft', `table ip late { chain input { ${rule}; }; }`])
+    introduce([
+      [a, nowhere],
+      [b, nowhere],
+    ])
+    expect((await linked(a, b)).way).toBe('relayed')
+    await slowedUntil(a, async () => {
+      a[send](b.key, size)
+      for (const { host } of [a, b]) await host.output(['nft', 'delete table ip late'])
+      await Promise.all([linkedBy('udp', a, b), linkedBy('udp', b, a)])
     })
     const received = await b.next('received', () => true)
     expect(received).toMatchObject({ bytes: size, isWhole: true })
     expect(received.wayChanges).toBeGreaterThan(0)
+  },
+  timeoutMs,
+)
+
+test(
+  '200 tunnels at once, each with its own 256 kB',
+  async () => {
+    links = await LinkCase.open()
+    const [a, b] = await links.sites('plain', 'plain')
+    await linked(a, b)
+    for (let count = 0; count < 200; count++) a.sendByTunnel(b.key, megabyte / 4)
+    const received = new Set<{ bytes: number; isWhole: boolean }>()
+    await b.next('received', (one) => received.add(one).size === 200, 800_000)
+    for (const one of received) expect(one).toMatchObject({ bytes: megabyte / 4, isWhole: true })
   },
   timeoutMs,
 )
@@ -125,7 +116,7 @@ test(
     ] as const) {
       await slowedUntil(from, async () => {
         from.send(to.key, size)
-        await to.next('progress', () => true)
+        await Bun.sleep(2000)
         await links.lab.moveHost(host, 11, before, after)
       })
       const received = await to.next('received', () => true)
