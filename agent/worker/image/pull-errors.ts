@@ -17,7 +17,8 @@ export class OutsideHoursError extends Error {
 const statusPattern = /unexpected status (?:from \w+ request to|code) \S+: (\d{3})\b/
 const unreachable =
   /failed to do request: | token: (?:Get|Post) "|dial tcp[ :]|read tcp |proxyconnect |unexpected EOF|context canceled|context deadline exceeded/
-const refusal = /pull access denied|: not found$/
+/** Since 2.3.9, containerd refuses some redirects. It words that as a failed request or a failed connection. */
+const refusal = /pull access denied|: not found$|destination policy: /
 
 /** The HTTP status that failed a pull. containerd 2.3 reports it only in the text of an error with the code Unknown. */
 export function registryStatus({ message }: Error): number | undefined {

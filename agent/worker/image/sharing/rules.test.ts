@@ -40,6 +40,8 @@ test.each([
   ['unexpected status from HEAD request to https://r/v2/: 522', true],
   ['unexpected status from HEAD request to https://r/v2/: 522 <none>', true],
   ['unexpected status from GET request to https://r/v2/: 403\ndenied: dial tcp 10.0.0.1: 503 Busy', false],
+  ['failed to do request: destination policy: Head "http://10.0.0.1/x": dial tcp 10.0.0.1:80: blocked', false],
+  ['failed to fetch anonymous token: destination policy: Get "http://10.0.0.1/": dial tcp 10.0.0.1:80: blocked', false],
   ['r/app:500: not found', false],
   ['something new', false],
 ])('%s is an outage: %p', (message, expected) => {
