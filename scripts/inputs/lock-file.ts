@@ -17,7 +17,30 @@ export interface LockedInput {
   path: string
 }
 
+/** The programs that a release must have in their newest patch release. */
+export const programNames = [
+  'containerd',
+  'runc',
+  'containernetworking-plugins',
+  'restic',
+  'helm',
+  'kubectl',
+  'haproxy',
+  'bun',
+] as const
+
+export type ProgramName = (typeof programNames)[number]
+
+/** Why a program stays at the version `kept`, although there are newer ones up to `newest`. */
+export interface Reason {
+  name: ProgramName
+  kept: string
+  newest: string
+  text: string
+}
+
 export interface Lock {
+  reasons: Reason[]
   others: LockedInput[]
   debian: DebianPackage[]
 }
@@ -25,21 +48,37 @@ export interface Lock {
 const heading = `# The inputs of the build. scripts/lock writes this file.
 # Columns: source, name, version, architecture, SHA-256, path. The hash is that of the file at the path.
 # For Go and npm, that file has the version and the hash of every module or package.
+# To keep a program that has a newer patch release, add this line: keep PROGRAM VERSION NEWEST-VERSION REASON
 `
 
 export const packageKey = ({ suite, name, architecture }: PackageName): string => `${suite}/${name}:${architecture}`
 
-export function formatLock({ others, debian }: Lock): string {
+export function formatLock({ reasons, others, debian }: Lock): string {
   const line = (source: string, { name, version, architecture, sha256, path }: LockedInput | DebianPackage) =>
     `${source} ${name} ${version} ${architecture} ${sha256} ${path}\n`
   const packages = debian.map((each) => line(`debian/${each.suite}`, each)).sort()
-  return heading + [...others.map((each) => line(each.kind, each)), ...packages].join('')
+  const kept = reasons.map(({ name, kept, newest, text }) => `keep ${name} ${kept} ${newest} ${text}\n`)
+  return heading + [...kept, ...others.map((each) => line(each.kind, each)), ...packages].join('')
+}
+
+function parseReason(line: string, number: number): Reason {
+  const [, word, kept = '', newest = '', text = ''] = /^keep (\S+) (\d\S*) (\d\S*) (\S.*)$/.exec(line) ?? []
+  const name = programNames.find((each) => each === word)
+  if (name) return { name, kept, newest, text }
+  throw new Error(
+    `line ${number} of scripts/inputs.lock must be \`keep PROGRAM VERSION NEWEST-VERSION REASON\`, ` +
+      `with versions that have no v, and one of these programs: ${programNames.join(', ')}`,
+  )
 }
 
 export function parseLock(text: string): Lock {
-  const lock: Lock = { others: [], debian: [] }
+  const lock: Lock = { reasons: [], others: [], debian: [] }
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (line === '' || line.startsWith('#')) continue
+    if (line.startsWith('keep ')) {
+      lock.reasons.push(parseReason(line, index + 1))
+      continue
+    }
     const match = /^(bun|go|npm|debian\/(\S+)) (\S+) (\S+) (\S+) ([0-9a-f]{64}) (\S+)$/.exec(line)
     if (!match) throw new Error(`line ${index + 1} of scripts/inputs.lock is damaged; restore the file from git`)
     const [, kind, suite, name = '', version = '', architecture = '', sha256 = '', path = ''] = match

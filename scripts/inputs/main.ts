@@ -1,6 +1,7 @@
 /** `scripts/lock`: updates the lock file, or lists what an update would change. */
 
-import { describeUpdates, updateLock } from './update.ts'
+import { checkLock } from './check.ts'
+import { updateLock } from './update.ts'
 
 const mode = process.argv.slice(2).join(' ')
 if (!['', '--check', '--keep-versions'].includes(mode)) {
@@ -9,7 +10,7 @@ if (!['', '--check', '--keep-versions'].includes(mode)) {
 }
 try {
   if (mode === '--check') {
-    const { state, text } = describeUpdates()
+    const { state, text } = await checkLock()
     console.log(text)
     process.exitCode = { current: 0, outdated: 1, unknown: 2 }[state]
   } else {

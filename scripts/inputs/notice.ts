@@ -2,7 +2,7 @@
 
 import { tableText } from '../../agent/framework/command/table-text.ts'
 import { type DebianPackage, sourceOf } from '../debian/package.ts'
-import { clientsPin, clientVersions, goPins } from '../payload/go-pins.ts'
+import { clientsPin, clientVersions, goPins, helmModule } from '../payload/go-pins.ts'
 import { packagePins, payloadPackages } from '../payload/packages.ts'
 import { type Lock, packageKey } from './lock-file.ts'
 
@@ -20,7 +20,7 @@ export function noticeText({ others, debian }: Lock): string {
   const programs = [
     ...goPins.map(({ module, licence }) => [module, versionOf(module), licence]),
     [clientsPin.module, versionOf(clientsPin.module), clientsPin.licence],
-    ['helm.sh/helm/v4', clientVersions.helm, clientsPin.licence],
+    [helmModule, clientVersions.helm, clientsPin.licence],
   ]
   return `Skein
 Copyright the Skein contributors. Licensed under the Apache License, Version 2.0 (see LICENSE).

@@ -84,10 +84,12 @@ export function pinnedVersion(pin: Pick<GoPin, 'name' | 'module'>): string {
   return words.find((word, index) => words[index - 1] === pin.module && /^v\d/.test(word))!.slice(1)
 }
 
+export const helmModule = 'helm.sh/helm/v4'
+
 /** Kubernetes 1.N publishes its modules as 0.N. */
 export const clientVersions = {
   kubectl: pinnedVersion({ name: 'clients', module: 'k8s.io/kubectl' }).replace(/^0/, '1'),
-  helm: pinnedVersion({ name: 'clients', module: 'helm.sh/helm/v4' }),
+  helm: pinnedVersion({ name: 'clients', module: helmModule }),
 }
 
 const kubectlVersion = {

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { checkLock } from '../../inputs/check.ts'
 import releases from '../../releases.json'
 import { type Outcome, sumOutcomes } from '../job.ts'
 import { root } from '../parts.ts'
@@ -40,6 +41,10 @@ function printNeeds(steps: readonly Step[], { filesOf }: Inputs): undefined {
 export async function release(args: string[]): Promise<Outcome | undefined> {
   const options = { release: flag, list: flag, needs: flag }
   const { values, positionals: names } = parseArgs({ args, options, allowPositionals: true })
+  // An update invalidates every pass, so this comes first. Its result is never recorded, because it can change any day.
+  const programs = names.length === 0 && !values.list && !values.needs ? await checkLock() : undefined
+  if (programs) console.log(`${programs.text}\n`)
+  if (programs?.blockers.length) return sumOutcomes(programs.blockers.map(failure))
   const inputs = readInputs(root)
   const parts = selectParts(gateParts(inputs.isCheck), names)
   const steps = parts.flatMap((part) => part.steps)
@@ -61,6 +66,7 @@ export async function release(args: string[]): Promise<Outcome | undefined> {
   }
   console.log(`\n${stepTable(steps, gateRule, context)}\n\n${partTable(parts, context, spent)}\n`)
   if (values.list) return undefined
+  if (programs) console.log(`${programs.text}\n`)
   const { skipped, skips, failures } = sumOutcomes(outcomes)
   // The totals count steps, because a resumed run does not repeat the tests of earlier passes.
   const passed = steps.length - dueSteps(steps, context).length
