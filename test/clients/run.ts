@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { nativeNode } from '../../mesh/hypercore-store/test/native-peer/native-peer.ts'
 import { cacheDirectory } from '../../scripts/debian/fetch.ts'
+import { unoptimised } from '../fixtures/go-flags.ts'
 
 /** Programs on the clients that people use, one for each language: `PROGRAM KUBECONFIG POD PORT BYTES`. */
 export type Language = 'go' | 'java' | 'javascript' | 'python'
@@ -31,7 +32,7 @@ export async function prepareClient(language: Language): Promise<string[]> {
   if (language === 'javascript') return [await nativeNode(), join(source, 'client.mjs')]
   if (language === 'go') {
     const program = join(folder, 'client')
-    await run(['go', 'build', '-o', program, '.'], source)
+    await run(['env', 'CGO_ENABLED=0', 'go', 'build', unoptimised, '-o', program, '.'], source)
     return [program]
   }
   if (language === 'python') {
