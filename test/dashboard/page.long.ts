@@ -39,7 +39,7 @@ afterAll(async () => {
 test('the overview says what hurts, leads to the reason, and sees it mended', async () => {
   await visit.go('overview')
   await visit.sees('receipts', '.problem')
-  await visit.page.locator('a[href$="deployments/shop/receipts"]').first().click()
+  await visit.page.locator('a[href$="deployments.apps/shop/receipts"]').first().click()
   await visit.sees('receipts', 'h1')
   await visit.go('overview')
   await kubectl('delete', 'deployment/receipts')
