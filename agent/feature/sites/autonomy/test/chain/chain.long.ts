@@ -3,7 +3,7 @@ import { expect, test } from 'bun:test'
 const seeds = Number(process.env.SEEDS ?? 1000)
 
 test.each([
-  ['every scene has its result', Math.ceil(seeds / 500), '*/*'],
+  ['every scene has its result', Math.ceil(seeds / 500), '{*/*,mode-*}'],
   ['random faults keep the invariants', seeds, 'random'],
   [
     'they do so with ARP, during the switch to grants, with a stand-in for the witness, and in large sites',

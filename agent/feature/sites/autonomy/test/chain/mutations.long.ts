@@ -14,10 +14,9 @@ test.each(mutations)(
     const found = (await stdout.text()).split('\n').find((line) => line.includes(`: ${violates}`))
     console.log(found)
     expect(found).toBeDefined()
-    // The same seed passes without the mutation.
-    expect(
-      (await simulate(Number.parseInt(found!.slice(scene.length), 10), scenes.get(scene)!)).failure,
-    ).toBeUndefined()
+    // The same seed passes without the mutation. chain.long.ts shows that for seed 0.
+    const seed = Number.parseInt(found!.slice(scene.length), 10)
+    if (seed > 0) expect((await simulate(seed, scenes.get(scene)!)).failure).toBeUndefined()
   },
   600_000,
 )

@@ -11,10 +11,10 @@ const mutation = all.find(({ name }) => name === process.env.SKEIN_MUTATION)!
 Bun.plugin({
   name: 'mutation',
   setup(build) {
-    build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const source = readFileSync(path, 'utf8')
-      const edit = [mutation, mutation.also].find((one) => one && path.endsWith(`/${one.file}`))
-      return { contents: edit ? source.replace(edit.from, () => edit.to) : source, loader: 'ts' }
-    })
+    for (const { file, from, to } of mutation.also ? [mutation, mutation.also] : [mutation])
+      build.onLoad({ filter: new RegExp(`/${RegExp.escape(file)}$`) }, ({ path }) => ({
+        contents: readFileSync(path, 'utf8').replace(from, () => to),
+        loader: 'ts',
+      }))
   },
 })
