@@ -32,6 +32,7 @@ const needFullSetup = [
   'scripts/debian/extract.test.ts',
   'scripts/generator/generate.test.ts',
   'scripts/generator/upstream-patch.test.ts',
+  'scripts/inputs/check.test.ts',
   'scripts/package/debian.test.ts',
   'test/checks/generated.test.ts',
   'test/checks/patterns.test.ts',
