@@ -36,6 +36,7 @@ describe('learners of 0.2.0', () => {
   const equipment = { flags: ['--dht', 'none'], images: [] }
   let lab: Lab
   let scene: UpgradeScene
+  let oldServer: (name: string, last: number) => Promise<Server>
   let [first, second, third] = [] as unknown as [Server, Server, Server]
   const createSecret = (name: string) =>
     second.kubectl(['create', 'secret', 'generic', name, `--from-literal=pin=${marker}-${name}`])
@@ -43,9 +44,12 @@ describe('learners of 0.2.0', () => {
 
   beforeAll(async () => {
     lab = await Lab.forTest('oldlearn')
-    first = await lab.publicServer('first', 1, equipment)
-    second = await lab.publicServer('second', 2, { ...equipment, executable: old })
-    third = await lab.publicServer('third', 3, { ...equipment, executable: old })
+    first = await lab.publicServer('first', 1, { ...equipment, flags: [...equipment.flags, '--site', 'office'] })
+    // In the office, a node of 0.2.0 would get the vote while the first node restarts, and keep it.
+    const { router } = await (await lab.segment()).network('shop', 2, 'plain')
+    oldServer = (name, last) => lab.networkServer(name, router, 2, last, { ...equipment, executable: old })
+    second = await oldServer('second', 2)
+    third = await oldServer('third', 3)
     await first.up(['--disable-secrets-encryption'])
     await first.ask('node', 'voters', '1')
     for (const server of [second, third]) await server.up(['--join', await first.token()])
@@ -66,7 +70,10 @@ describe('learners of 0.2.0', () => {
     const next = await scene.release('next')
     expect(await scene.start(next, '--dry-run')).toMatch(/second .* Manual/)
     await scene.start(next)
-    expect((await scene.until('Upgraded')).message).toBe('install the release by hand on: second, third')
+    const { message } = await scene.until(
+      ({ phase, message }) => phase === 'Upgraded' || message.includes('the leader'),
+    )
+    expect(message).toBe('install the release by hand on: second, third')
     await upgradeByHand(second, next)
     await scene.until(({ message }) => message === 'install the release by hand on: third')
     expect(await isUpgradeIncomplete()).toBe(true)
@@ -98,7 +105,7 @@ describe('learners of 0.2.0', () => {
   })
 
   test('a node of 0.2.0 is now refused before it becomes a member', async () => {
-    const late = await lab.publicServer('late', 4, { ...equipment, executable: old })
+    const late = await oldServer('late', 4)
     await late.start(['--join', await second.token()])
     expect(await late.ended()).not.toBe(0)
     expect(await late.logTail()).toContain('too old for the cluster')
