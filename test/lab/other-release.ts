@@ -18,7 +18,7 @@ export interface OtherRelease {
   change?: Change | Change[]
 }
 
-interface Change {
+export interface Change {
   file: string
   texts: Record<string, string>
 }

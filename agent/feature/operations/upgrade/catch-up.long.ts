@@ -1,11 +1,11 @@
-/** Builds a future release in which IPv6 needs the next feature level. This build cannot read that level. */
+/** Builds a future release in which a site's edge token needs the next feature level. This build cannot read that level. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { dualStackLevel, knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
-import { buildRelease } from '../../../../test/lab/other-release.ts'
+import { knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
+import { buildRelease, type Change } from '../../../../test/lab/other-release.ts'
 import { SiteCluster } from '../../../../test/lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../../../../test/lab/sites/upgrade-scene.ts'
 import { until, untilEqual } from '../../../../test/lab/until.ts'
@@ -19,12 +19,13 @@ afterAll(async () => {
 }, 300_000)
 
 function buildFutureRelease(): Promise<string> {
-  const levels = {
-    [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${knownFeatureLevel + 1}`,
-    [`dualStackLevel = ${dualStackLevel}`]: `dualStackLevel = ${knownFeatureLevel + 1}`,
-  }
-  const change = [
-    { file: 'mesh/log/codec/feature-level.ts', texts: levels },
+  const next = knownFeatureLevel + 1
+  const change: Change[] = [
+    {
+      file: 'mesh/log/codec/feature-level.ts',
+      texts: { [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${next}` },
+    },
+    { file: 'agent/cluster/assignment/state.ts', texts: { 'levelUse(siteLogLevel,': `levelUse(${next},` } },
     // The leader would wait ten minutes for the absent node.
     { file: 'mesh/consensus/voter-selection.ts', texts: { 'replaceAfterMs: 600_000': 'replaceAfterMs: 10_000' } },
   ]
@@ -39,8 +40,7 @@ test('an upgrade survives a power cut, the level waits for confirmation, and a n
   const [first, absent] = [scene.first, cluster.servers[1]!]
   const stateOf = ({ dataDirectory }: typeof first) => readState(join(dataDirectory, 'upgrade'))
   const level = async () => JSON.parse(await first.ask('storage-format', 'status', '-o', 'json')).featureLevel
-  const enableIpv6 = () => first.ask('ipv6', 'enable').then(() => 'enabled', String)
-  const levelBefore = await level()
+  const createToken = () => first.token('--edge', '--site', 'shop').then(() => 'created', String)
   await scene.trust()
   await until('the key is stored', async () => (await stateOf(absent)).trustedKeys?.length === 1)
   await absent.end('SIGTERM')
@@ -53,12 +53,12 @@ test('an upgrade survives a power cut, the level waits for confirmation, and a n
   await first.start()
   await scene.until('Upgraded')
 
-  expect(await enableIpv6()).toContain('skein upgrade confirm')
-  expect(await level()).toBe(levelBefore)
+  expect(await createToken()).toContain('skein upgrade confirm')
+  expect(await level()).toBeLessThanOrEqual(knownFeatureLevel)
   await first.ask('upgrade', 'confirm')
   await scene.until('Confirmed')
   await expect(first.ask('upgrade', 'rollback')).rejects.toThrow('is confirmed')
-  await untilEqual('IPv6', enableIpv6, 'enabled')
+  await untilEqual('the token', createToken, 'created')
   expect(await level()).toBe(knownFeatureLevel + 1)
 
   await absent.start()
