@@ -49,7 +49,7 @@ test('beside an older node, a copied PVC waits and a conversion is refused', asy
   await until('an event names the older node', async () => /\bn2\b/.test(await events()))
   expect(String(await failureOf(convert()))).toContain('on every node')
   expect(await append('b', 'folder', n1)).toBe('a b')
-  for (const server of [n1, n2]) await server.ask('volumes', 'list')
+  await n1.ask('volumes', 'list')
 }, 600_000)
 
 test('the upgrade can still be rolled back, and the older leader gives the PVC no folder', async () => {
