@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { builtExecutable } from '../lab/lab.ts'
 import { loadSteps } from './contracts.ts'
-import { type Plan, planOf, releaseRounds, situationsOf } from './plan.ts'
+import { defaultRounds, type Plan, planOf, situationsOf } from './plan.ts'
 import { resultsDirectory, runDrill } from './run.ts'
 
 const seed = process.env.SKEIN_SEED ?? '41'
@@ -18,7 +18,7 @@ test(`the drill of seed ${seed} keeps all invariants`, async () => {
     if (!round) throw new Error(`SKEIN_ROUNDS must list numbers from 1 to ${plan.rounds.length}, but has '${number}'`)
     return round
   })
-  const rounds = chosen ?? plan.rounds.slice(0, releaseRounds)
+  const rounds = chosen ?? plan.rounds.slice(0, defaultRounds)
   const options = {
     executable: builtExecutable,
     directory: resultsDirectory(seed),

@@ -208,5 +208,5 @@ function* shorterPlans(plan: Plan): Generator<Plan> {
   for (const index of plan.features.keys()) yield { ...plan, features: plan.features.toSpliced(index, 1) }
 }
 
-/** A release plays this many rounds of each of its seeds, however long they take. */
-export const releaseRounds = 6
+/** drill.long.ts plays this many rounds of a seed, unless SKEIN_ROUNDS names them. */
+export const defaultRounds = 6

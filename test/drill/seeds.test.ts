@@ -23,7 +23,7 @@ const startsOnLastRelease = ({ plan }: Run) => plan.features.includes('last-rele
 
 function missedSteps(chosen: Run[]): string[] {
   const played = chosen.flatMap(({ plan, rounds }) => rounds.flatMap((number) => plan.rounds[number - 1]!))
-  // The rotation plays the situations on real hosts.
+  // The long tests iscsi, mode-changes and protection/situations of test/storage cover the situations on real hosts.
   return steps
     .filter(({ isSituation, needs }) => !(isSituation && needs === 'real-hosts'))
     .map(({ name }) => name)
