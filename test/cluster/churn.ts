@@ -49,8 +49,9 @@ export async function churnPods(server: Server, first: number): Promise<void> {
   const larger = { spec: { containers: [{ name: 'main', resources: { limits: { memory: '48Mi' } } }] } }
   await forAll('patch', '--subresource=resize', '-p', JSON.stringify(larger))
   await allSay('{.resources.limits.memory}', '48Mi')
-  // Each kind of trace is seen while there are pods, or its absence would say nothing.
-  const unseen = async () => Object.entries(await traces(server)).filter(([, all]) => all.length < atOnce)
+  // Each kind of trace is seen while there are pods, or its absence would say nothing. Pods share their shims.
+  const unseen = async () =>
+    Object.entries(await traces(server)).filter(([kind, all]) => all.length < (kind === 'processes' ? 1 : atOnce))
   if (first === 0) await untilEqual('the traces that are missing', unseen, [])
   await forAll('delete', ...(first % (2 * atOnce) === 0 ? [] : ['--force', '--grace-period=0']))
   // They would stay for an hour, as they should, and hide what else grows.

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join, resolve } from 'node:path'
 import type { Subprocess } from 'bun'
+import { unoptimisedProgram } from '../conformance/programs.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { untilEqual } from '../lab/until.ts'
-import { stockPrograms } from './programs.ts'
 
 const workload = `
 apiVersion: apps/v1
@@ -24,7 +24,7 @@ spec:
           readinessProbe: { httpGet: { path: /healthz, port: 80 }, periodSeconds: 1 }
 `
 
-const { kubelet } = await stockPrograms()
+const kubelet = await unoptimisedProgram('kubelet')
 let lab: Lab
 let server: Server
 let stock: Subprocess | undefined
