@@ -17,7 +17,6 @@ import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { untilEqual } from '../lab/until.ts'
-import { stockPrograms } from '../stock/programs.ts'
 import { helm, startSourceCluster } from './source-cluster.ts'
 
 setDefaultTimeout(600_000)
@@ -49,9 +48,6 @@ function claimedChart(namespace: string, name: string, spec: object) {
   Object.assign(installer.metadata, ofHelmChart)
   return [{ ...chart, metadata }, installer, k3sBinding(namespace, name)]
 }
-
-// The first build takes longer than a test may.
-await stockPrograms()
 
 beforeAll(async () => {
   lab = await Lab.forTest('import-charts')

@@ -19,7 +19,6 @@ import { Lab } from '../lab/lab.ts'
 import { manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
-import { stockPrograms } from '../stock/programs.ts'
 import { databaseSet, postgresShell } from '../storage/databases.ts'
 import { helm, startSourceCluster } from './source-cluster.ts'
 
@@ -59,9 +58,6 @@ async function timed<Result>(what: string, work: Promise<Result>): Promise<Resul
   console.log(`${what}: ${((performance.now() - startMs) / 1000).toFixed(1)} s`)
   return result
 }
-
-// The first build takes longer than a test may.
-await stockPrograms()
 
 beforeAll(async () => {
   lab = await Lab.forTest('import-long')

@@ -2,11 +2,15 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { apiServerFlags, writeCertificates } from '../api-bench/comparison/upstream-servers.ts'
+import { unoptimisedProgram } from '../conformance/programs.ts'
 import type { Host } from '../lab/host.ts'
 import { builtExecutable } from '../lab/lab.ts'
 import { until } from '../lab/until.ts'
-import { stockPrograms } from '../stock/programs.ts'
 import { etcdCommands } from '../store-bench/etcd.ts'
+
+// Built on import, because the first build takes longer than a test may.
+const apiServer = await unoptimisedProgram('kube-apiserver')
+const controllerManager = await unoptimisedProgram('kube-controller-manager')
 
 const kubeconfigText = `current-context: default
 contexts: [{ name: default, context: { cluster: default, user: default } }]
@@ -18,7 +22,6 @@ export const helm = (host: Host, kubeconfig: string, ...args: string[]): Promise
   host.output([builtExecutable, 'helm', '--kubeconfig', kubeconfig, ...args], { env: { HOME: `${kubeconfig}-home` } })
 
 export async function startSourceCluster(host: Host, directory: string) {
-  const programs = await stockPrograms()
   mkdirSync(directory)
   await writeCertificates(directory)
   const [kubeconfig, policy, auditLog] = [
@@ -40,18 +43,13 @@ export async function startSourceCluster(host: Host, directory: string) {
   const kubectl = (args: string[], stdin?: string) =>
     host.output(['kubectl', '--kubeconfig', kubeconfig, '--cache-dir', join(directory, 'cache'), ...args], { stdin })
   start(...etcdCommands(directory, 1)[0]!)
-  start(
-    programs['kube-apiserver'],
-    ...apiServerFlags(directory, 0),
-    `--audit-policy-file=${policy}`,
-    `--audit-log-path=${auditLog}`,
-  )
+  start(apiServer, ...apiServerFlags(directory, 0), `--audit-policy-file=${policy}`, `--audit-log-path=${auditLog}`)
   await until(
     'kube-apiserver is ready',
     async () => (await kubectl(['get', '--raw', '/readyz']).catch(() => '')) === 'ok',
   )
   start(
-    programs['kube-controller-manager'],
+    controllerManager,
     `--kubeconfig=${kubeconfig}`,
     '--leader-elect=false',
     '--secure-port=0',
