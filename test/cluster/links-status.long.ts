@@ -71,7 +71,8 @@ beforeAll(async () => {
   first = servers[0]!
   await first.up()
   await first.pack(servers.slice(1))
-  await Promise.all(servers.slice(1).map((server) => server.up()))
+  // Warnings list the nodes in the order in which they joined.
+  for (const server of servers.slice(1)) await server.up()
 }, 300_000)
 
 afterAll(() => lab.close(), 120_000)
