@@ -221,8 +221,8 @@ async function restart(server: Server, env: Record<string, string>, flags: strin
 test('no alert fires while all is well', () => firing())
 
 test('an Ingress whose requests fail', async () => {
-  // BusyBox answers this method with 501.
-  const request = ['curl', '-s', '--noproxy', '*', '-X', 'PATCH', '-H', 'host: till.test', 'http://51.10.0.1/']
+  // BusyBox answers this method with 501, but only for the path of a file.
+  const request = ['curl', '-s', '--noproxy', '*', '-X', 'PATCH', '-H', 'host: till.test', 'http://51.10.0.1/order']
   const timer = setInterval(() => void s1.host.run(request), 1000)
   await firing('IngressErrors').finally(() => clearInterval(timer))
   await s1.kubectl(['delete', 'ingress/till'])
