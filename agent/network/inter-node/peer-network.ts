@@ -63,7 +63,7 @@ export class PeerNetwork {
   #underlay: Underlay = { networks: [], addresses6: [] }
   #stopTicks: (() => void) | undefined
   #ticks = 0
-  #tickedMs = performance.now()
+  #usedRangesReadMs = performance.now()
   /** Routes must be compared at the next refresh, even if the kernel reports no change. */
   #isStale = true
   /** The transports that the kernel's routes were last set to. */
@@ -184,8 +184,6 @@ export class PeerNetwork {
 
   #tick(): void {
     const nowMs = performance.now()
-    const elapsedMs = nowMs - this.#tickedMs
-    this.#tickedMs = nowMs
     // A device that was down has lost its routes, and its neighbours are silent until they are restored.
     const isDue = ++this.#ticks % refreshTicks === 0 || this.#paths?.watched.values().some(({ isSilent }) => isSilent)
     if (isDue && this.#readNetworks()) this.#apply(true)
@@ -196,10 +194,15 @@ export class PeerNetwork {
     if (this.surroundings.avoided.values().some(({ isLasting, reason }) => !isLasting || reason !== 'silent'))
       this.#judge()
     const { instance, nodeAddress, secondaryAddress } = this.#options
+    const isSample = this.#ticks % sampleTicks === 0
+    // The TUN device cannot report a packet that a firewall or a policy route has dropped, and that path must be probed.
+    if (this.#isAsleep && !isSample) return
+    const elapsedMs = nowMs - this.#usedRangesReadMs
+    this.#usedRangesReadMs = nowMs
     for (const address of [nodeAddress, secondaryAddress?.()])
-      if (address && !this.#isAsleep)
+      if (address)
         paths.useRanges(readUsedRanges(this.#netfilter, tableName(instance), elapsedMs, familyOfText(address)))
-    if (this.#ticks % sampleTicks !== 0) return
+    if (!isSample) return
     for (const path of paths.watched) {
       this.#meter.sample(path, nowMs)
       paths.touch(path)
