@@ -35,7 +35,7 @@ async function doubtful(patterns: readonly Pattern[], judged = new Map<string, s
 test('patterns of the product run in linear time', async () => {
   const files = sourceFiles()
     .filter((file) => /^(?:api|agent|mesh)\/.*\.c?ts$/.test(file))
-    .filter((file) => !/\/generated\/|\.(?:d|test|long|bench)\.ts$/.test(file))
+    .filter((file) => !/\/(?:generated|test)\/|\.(?:d|test|long|bench)\.ts$/.test(file))
   const patterns = files.flatMap((file) => readPatterns(file, readSource(file)))
   expect(patterns.length).toBeGreaterThan(100)
   // A proof depends only on the pattern and the checker's version, and all proofs take over a minute.
