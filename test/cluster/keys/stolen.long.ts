@@ -1,7 +1,7 @@
 /** After `--stolen`, nothing in a copy of the removed node's data directory gives access. The tests build on each other. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { createPrivateKey } from 'node:crypto'
-import { readdirSync, renameSync } from 'node:fs'
+import { readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeJwt, SignJWT } from 'jose'
 import { issueCertificate } from '../../../mesh/identity/certificate.ts'
@@ -96,14 +96,18 @@ test('tokens and certificates from the copy stop working, and so do their open w
   await s1.kubectl(['create', 'secret', 'generic', 'after', '--from-literal=word=new'])
 })
 
-test('the copy gets no link, and its join token is refused', async () => {
+test('the copy gets the notice of its removal but no session, and its join token is refused', async () => {
+  const log = join(stolen.directory, 'agent.log')
+  rmSync(log)
   await stolen.start()
   await spare.start(['--join', joinToken])
   expect(await spare.ended()).not.toBe(0)
   expect(await spare.logTail()).toContain('the token was revoked')
-  await until('the copy dials', async () => Boolean((await stolen.status())?.links?.length))
-  for (let second = 0; second < 20; second++, await Bun.sleep(1000))
-    expect((await stolen.status())!.links!.filter(({ receivedBytes }) => receivedBytes > 0)).toEqual([])
+  await until('the copy has the notice', async () => (await stolen.status().catch(() => undefined))?.isRemoved === true)
+  // It goes on dialling. A graceful stop logs the end of each session.
+  await Bun.sleep(20_000)
+  await stolen.end('SIGTERM')
+  expect(await Bun.file(log).text()).not.toContain('a session ended')
   expect((await keyringOf(stolen)).format).toBe(1)
   await stolen.powerOff()
 })
