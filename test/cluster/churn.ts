@@ -17,7 +17,7 @@ const patienceMs = 900_000
 const prefix = `churn-${process.pid}`
 
 export async function startNode(lab: Lab): Promise<Server> {
-  const server = await lab.publicServer('s1', 1, { flags: ['--dht', 'none'], images: ['busybox'] })
+  const server = await lab.server('own', { flags: ['--dht', 'none'], images: ['busybox'] })
   await server.up()
   await server.kubectl(['wait', '--for=create', 'serviceaccount/default', '--timeout=100s'])
   return server
