@@ -15,8 +15,8 @@ import { type Inputs, readInputs, resultsFile } from './inputs.ts'
 import { neededReleases } from './needed-releases.ts'
 import { blockers, gateRule, partTable, rotationRule, rotationSummary, stepTable } from './report.ts'
 import { Results } from './results.ts'
-import { allowedMinutes, oldestFirst, rotationSteps, turns } from './rotation.ts'
-import { dueSteps, failure, type RunContext, runPart, runSteps } from './run.ts'
+import { allowedMinutes, oldestFirst, rotationSteps, rotationWidth, turns } from './rotation.ts'
+import { dueSteps, failure, type RunContext, runPart, runSideBySide } from './run.ts'
 import { isLong, isNamed, type Step } from './steps.ts'
 
 const flag = { type: 'boolean' } as const
@@ -88,11 +88,13 @@ export async function rotate(args: string[]): Promise<Outcome | undefined> {
   if (values.needs) return printNeeds(steps, inputs)
   const context = contextOf(steps, inputs)
   const endMs = performance.now() + minutes * 60_000
-  const outcomes: Outcome[] = []
-  for (const step of values.list ? [] : turns(steps, context.results, () => (endMs - performance.now()) / 60_000))
-    outcomes.push(await runSteps([step], { width: 1, allowedMinutes: allowedMinutes(step, context.results) }, context))
+  const due = turns(values.list ? [] : steps, context.results, () => (endMs - performance.now()) / 60_000)
+  const endMsOf = (step: Step) => performance.now() + allowedMinutes(step, context.results) * 60_000
+  const outcome = await runSideBySide(due, Math.min(rotationWidth, steps.length), endMsOf, context)
   console.log(`\n${stepTable(oldestFirst(steps, context.results), rotationRule, context)}\n`)
   console.log(rotationSummary(steps, context))
   if (values.list) return undefined
-  return outcomes.length > 0 ? sumOutcomes(outcomes) : failure(`no test fits into ${minutes} minutes: raise --minutes`)
+  return outcome.passed + outcome.failed + outcome.skipped > 0
+    ? outcome
+    : failure(`no test fits into ${minutes} minutes: raise --minutes`)
 }

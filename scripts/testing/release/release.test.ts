@@ -168,7 +168,11 @@ test('each step of the rotation must have passed since the last release, within 
   expect(blocked()).toEqual(missing)
   record('due', 'passed', 2, rotationMinutes * 60)
   expect(blocked()).toEqual([])
-  record('due', 'passed', 3, rotationMinutes * 60 + 1)
+  record('beside', 'passed', 2, rotationMinutes * 60)
+  steps.push(longStep('beside'))
+  expect(blocked()).toEqual([])
+  record('after', 'passed', 2, 1)
+  steps.push(longStep('after'))
   expect(blocked()).toEqual([expect.stringContaining(`the rotation takes ${rotationMinutes + 1} minutes`)])
 })
 

@@ -3,7 +3,7 @@
 import { tableText } from '../../../agent/framework/command/table-text.ts'
 import releases from '../../releases.json'
 import type { GatePart } from './gate.ts'
-import { rotationMinutes } from './rotation.ts'
+import { rotationMinutes, rotationWidth } from './rotation.ts'
 import { dueSteps, type RunContext } from './run.ts'
 import { expectedMinutes, type Step } from './steps.ts'
 
@@ -69,8 +69,8 @@ export function partTable(parts: readonly GatePart[], context: RunContext, spent
 
 export function rotationSummary(steps: readonly Step[], context: RunContext): string {
   const passed = steps.filter(({ name }) => rotationRule.counts(name, context)).length
-  const hours = (expectedMinutes(steps, 1, context.results) / 60).toFixed(1)
-  return `${passed} of ${steps.length} steps have passed since ${lastRelease.version}. The recorded passes took ${hours} hours.`
+  const hours = (width: number) => (expectedMinutes(steps, width, context.results) / 60).toFixed(1)
+  return `${passed} of ${steps.length} steps have passed since ${lastRelease.version}. The passes add up to ${hours(1)} hours, or ${hours(rotationWidth)} side by side.`
 }
 
 /** Why there can be no release. */
@@ -81,7 +81,7 @@ export function blockers(gate: readonly Step[], rotation: readonly Step[], conte
     const reason = failedOn ? `failed on ${failedOn}` : `has not passed since ${lastRelease.version}`
     found.push(`${name} ${reason}, which blocks a release: scripts/test --rotation ${name}`)
   }
-  const minutes = Math.ceil(expectedMinutes(rotation, 1, context.results))
+  const minutes = Math.ceil(expectedMinutes(rotation, rotationWidth, context.results))
   if (minutes > rotationMinutes)
     found.push(`the rotation takes ${minutes} minutes, and may take ${rotationMinutes}: shorten or merge its tests`)
   return found

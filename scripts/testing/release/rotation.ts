@@ -7,7 +7,9 @@ import { longGate } from './gate.ts'
 import type { Results } from './results.ts'
 import { longStep, recordedMinutes, type Step } from './steps.ts'
 
-/** The limit for the sum of the recorded durations. */
+/** Most tests mainly wait, so two cores have room for two of them. */
+export const rotationWidth = 2
+/** The limit for the duration of the whole rotation, as calculated from the recorded passes. */
 export const rotationMinutes = 12 * 60
 
 /**
@@ -34,8 +36,12 @@ export function oldestFirst(steps: readonly Step[], results: Results): Step[] {
   return steps.toSorted((a, b) => turnOf(a).localeCompare(turnOf(b)))
 }
 
-/** Yields the next step whenever the previous one has run. It passes over steps that are not expected to end in time. */
-export function* turns(steps: readonly Step[], results: Results, remainingMinutes: () => number): Generator<Step> {
+/** Yields the next step whenever one has ended. It passes over steps that are not expected to end in time. */
+export function* turns(
+  steps: readonly Step[],
+  results: Results,
+  remainingMinutes: () => number,
+): Generator<Step, void> {
   for (const step of oldestFirst(steps, results)) {
     if (recordedMinutes(step, results) <= remainingMinutes()) yield step
   }

@@ -81,36 +81,46 @@ async function runStep(step: Step, endMs: number, isAlone: boolean, context: Run
   return outcome
 }
 
-/** Records each step as soon as it ends. When the allowance is used up, it kills the running steps and starts no others. */
-export async function runSteps(
-  steps: readonly Step[],
-  { width, allowedMinutes }: Pick<GatePart, 'width' | 'allowedMinutes'>,
+/** Takes the next step whenever one of `width` places is free, and records each step as soon as it ends. */
+export async function runSideBySide(
+  steps: Iterator<Step, void>,
+  width: number,
+  endMsOf: (step: Step) => number,
   context: RunContext,
 ): Promise<Outcome> {
-  const endMs = performance.now() + allowedMinutes * 60_000
-  const isAlone = width === 1 || steps.length <= 1
-  const waiting = isAlone ? [...steps] : longestFirst(steps, context.results)
-  const watch = isAlone ? undefined : new LeftoverWatch()
-  const outcomes: Outcome[] = []
+  const watch = width === 1 ? undefined : new LeftoverWatch()
+  const outcomes = new Map<Step, Outcome>()
   const errors: unknown[] = []
   const work = async (): Promise<void> => {
-    while (waiting.length > 0 && errors.length === 0 && performance.now() < endMs)
-      outcomes.push(await runStep(waiting.shift()!, endMs, isAlone, context))
+    while (errors.length === 0) {
+      const { value: step } = steps.next()
+      if (!step) return
+      outcomes.set(step, await runStep(step, endMsOf(step), width === 1, context))
+    }
   }
   await Promise.all(Array.from({ length: width }, () => work().catch((error) => errors.push(error))))
   const left = watch?.finish().own ?? []
   if (errors.length > 0) throw errors.at(-1)
-  const hasFailed = waiting.length > 0 || outcomes.some(({ failed }) => failed > 0)
-  if (hasFailed && performance.now() >= endMs)
-    outcomes.push(failure(`the ${allowedMinutes} allowed minutes are used up; steps not started: ${waiting.length}`))
+  const total = sumOutcomes([...outcomes.values()])
   // Without a failed step to blame for the leftovers, no pass counts.
-  if (left.length > 0 && !hasFailed) for (const step of steps) record(step, { verdict: 'failed' }, context)
-  return sumOutcomes([...outcomes, ...left.map((text) => failure(`left behind: ${text.split(', which')[0]}`))])
+  if (left.length > 0 && total.failed === 0)
+    for (const step of outcomes.keys()) record(step, { verdict: 'failed' }, context)
+  return sumOutcomes([total, ...left.map((text) => failure(`left behind: ${text.split(', which')[0]}`))])
 }
 
 export const dueSteps = (steps: readonly Step[], { results, keys }: RunContext): Step[] =>
   steps.filter(({ name }) => !results.validPass(name, keys.get(name)!))
 
-/** Runs the steps that have no valid pass. */
-export const runPart = (part: GatePart, context: RunContext): Promise<Outcome> =>
-  runSteps(dueSteps(part.steps, context), part, context)
+/** Runs the steps that have no valid pass. When the allowance is used up, it kills the running steps and starts no others. */
+export async function runPart({ steps, width, allowedMinutes }: GatePart, context: RunContext): Promise<Outcome> {
+  const endMs = performance.now() + allowedMinutes * 60_000
+  const due = dueSteps(steps, context)
+  const waiting = width === 1 ? due : longestFirst(due, context.results)
+  function* inTime(): Generator<Step, void> {
+    while (waiting.length > 0 && performance.now() < endMs) yield waiting.shift()!
+  }
+  const outcome = await runSideBySide(inTime(), Math.min(width, waiting.length || 1), () => endMs, context)
+  if (performance.now() < endMs || (waiting.length === 0 && outcome.failed === 0)) return outcome
+  const reason = `the ${allowedMinutes} allowed minutes are used up; steps not started: ${waiting.length}`
+  return sumOutcomes([outcome, failure(reason)])
+}
