@@ -4,18 +4,22 @@
  *   --pods 2000          pods that crash, are resized and are deleted. With fewer, garbage collection hides the growth.
  *   --applications 300   namespaces with a Deployment, a volume, a Service and a Job
  *   --rest-minutes 30    Bun's last garbage collection comes after ten minutes
+ *
+ * It fails if the memory grows beyond a phase's limit. A phase that is shorter than its default is not judged.
  */
+import { strict as assert } from 'node:assert'
 import { parseArgs } from 'node:util'
 import { Lab } from '../lab/lab.ts'
 import { type ServerUse, serverUse } from '../lab/process-use.ts'
 import type { Server } from '../lab/server.ts'
 import { applicationsAtOnce, atOnce, churnApplications, churnPods, startNode } from './churn.ts'
 
+const defaults = { pods: 2000, applications: 300, restMinutes: 30 }
 const { values } = parseArgs({
   options: {
-    pods: { type: 'string', default: '2000' },
-    applications: { type: 'string', default: '300' },
-    'rest-minutes': { type: 'string', default: '30' },
+    pods: { type: 'string', default: `${defaults.pods}` },
+    applications: { type: 'string', default: `${defaults.applications}` },
+    'rest-minutes': { type: 'string', default: `${defaults.restMinutes}` },
   },
 })
 
@@ -27,14 +31,26 @@ function slopeOf(samples: number[]): number {
   return sum(half) / sum(offsets)
 }
 
+/** The mean of the last third of the samples, divided by that of the middle third. */
+function lateGrowthOf(samples: number[]): number {
+  const third = Math.floor(samples.length / 3)
+  const sum = (part: number[]) => part.reduce((all, sample) => all + sample, 0)
+  return sum(samples.slice(-third)) / sum(samples.slice(-2 * third, -third))
+}
+
+const exceeded: string[] = []
+
 interface Phase {
   unit: string
   total: number
   step: number
   play: (server: Server, first: number) => Promise<unknown>
+  judgedFrom: number
+  isWithinLimit: (megabytes: number[]) => boolean
 }
 
-async function measure(server: Server, { unit, total, step, play }: Phase): Promise<string> {
+async function measure(server: Server, phase: Phase): Promise<string> {
+  const { unit, total, step, play, judgedFrom, isWithinLimit } = phase
   const samples: ServerUse[] = []
   for (let done = 0; done < total; done += step) {
     await play(server, done)
@@ -45,14 +61,39 @@ async function measure(server: Server, { unit, total, step, play }: Phase): Prom
     )
   }
   if (samples.length < 3) return `too few samples per ${unit}`
+  for (const name of ['agent', 'containerd'] as const) {
+    if (total >= judgedFrom && !isWithinLimit(samples.map((use) => use[name].rssMb)))
+      exceeded.push(`${name} per ${unit}`)
+  }
   const growthKb = (name: keyof ServerUse) => Math.round((slopeOf(samples.map((use) => use[name].rssMb)) / step) * 1024)
   return `per ${unit} agent ${growthKb('agent')} kB and containerd ${growthKb('containerd')} kB`
 }
 
 const phases: Phase[] = [
-  { unit: 'pod', total: Number(values.pods), step: atOnce, play: churnPods },
-  { unit: 'application', total: Number(values.applications), step: applicationsAtOnce, play: churnApplications },
-  { unit: 'idle minute', total: Number(values['rest-minutes']), step: 1, play: () => Bun.sleep(60_000) },
+  {
+    unit: 'pod',
+    total: Number(values.pods),
+    step: atOnce,
+    play: churnPods,
+    judgedFrom: defaults.pods,
+    isWithinLimit: (megabytes) => (slopeOf(megabytes) / atOnce) * 1024 < 15,
+  },
+  {
+    unit: 'application',
+    total: Number(values.applications),
+    step: applicationsAtOnce,
+    play: churnApplications,
+    judgedFrom: defaults.applications,
+    isWithinLimit: (megabytes) => lateGrowthOf(megabytes) < 1.2,
+  },
+  {
+    unit: 'idle minute',
+    total: Number(values['rest-minutes']),
+    step: 1,
+    play: () => Bun.sleep(60_000),
+    judgedFrom: defaults.restMinutes,
+    isWithinLimit: (megabytes) => lateGrowthOf(megabytes) <= 1.05,
+  },
 ]
 
 const lab = await Lab.forTest('churn')
@@ -61,6 +102,7 @@ try {
   const figures: string[] = []
   for (const phase of phases) figures.push(await measure(server, phase))
   console.log(`churn: ${figures.join(', ')}`)
+  assert.ok(exceeded.length === 0, `the memory grows beyond its limit: ${exceeded.join(', ')}`)
 } finally {
   await lab.close()
 }

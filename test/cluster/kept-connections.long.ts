@@ -1,4 +1,4 @@
-/** Every kind of restart and link loss, with open connections. kept-connections.test.ts has the default settings. */
+/** Every kind of restart and link loss, with open connections. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { ConnectedLan, type LinkLoss } from '../lab/connected-lan.ts'
 import type { Server } from '../lab/server.ts'
@@ -9,6 +9,7 @@ const protect = (admin: Server): Promise<string> =>
   admin.kubectl(['label', 'namespace', 'default', 'skein.local/site=lan'])
 
 const setups: [string, ...Parameters<ConnectedLan['start']>][] = [
+  ['plain', {}, undefined],
   ['encrypted', { flags: ['--encrypt', 'always'] }, undefined],
   ['protected', { flags: ['--site', 'lan'] }, protect],
 ]

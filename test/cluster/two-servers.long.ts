@@ -34,6 +34,15 @@ const siteLogVoters = (server: Server, count: number) =>
     return Boolean(log?.leader) && log!.voters.length === count && (count === 1 || /^witness/.test(log!.arbiter ?? ''))
   })
 
+scene('without a witness, the only voter hands its vote over at a graceful stop', async () => {
+  const [a, b] = pair.servers
+  expect((await a.status())!.quorum!.voters).toEqual([a.name])
+  await a.end('SIGTERM')
+  await pair.write(b, 'without-the-first')
+  await a.up()
+  await pair.write(a, 'with-the-first')
+})
+
 scene('a witness is tested before it is stored, and costs under 5 MB a day for both logs', async () => {
   const [a] = pair.servers
   expect(await a.ask('witness', 'set', '192.168.1.1').catch(String)).toContain('does not respond on UDP port 49741')

@@ -1,4 +1,5 @@
 /** `scripts/bench idle-disk`: what three idle servers write to their disks. It needs root and `dist/skein`. */
+import { strict as assert } from 'node:assert'
 import { basename } from 'node:path'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
@@ -6,6 +7,7 @@ import { SmallDisk } from '../lab/small-disk.ts'
 
 /** Two periods of an idle cluster's liveness record. Use 66 to include the hourly work, and 360 to include retention. */
 const minutes = Number(process.env.MINUTES ?? 11)
+const maxMbPerDay = 20
 const sectorBytes = 512
 
 let cluster: ClusterOfThree | undefined
@@ -28,6 +30,7 @@ try {
   const after = await written()
   const perDayMb = [...after].map(([name, bytes]) => ((bytes - before.get(name)!) / 1e6) * ((24 * 60) / minutes))
   console.log(`idle-disk: MB a day ${perDayMb.map((each) => each.toFixed(1)).join(', ')}`)
+  assert.ok(Math.max(...perDayMb) <= maxMbPerDay, `an idle server writes more than ${maxMbPerDay} MB a day`)
 } finally {
   for (const server of cluster?.servers ?? []) {
     await server.remove()

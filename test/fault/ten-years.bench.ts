@@ -1,3 +1,4 @@
+import { strict as assert } from 'node:assert'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,6 +20,8 @@ const years = 10
 const days = Number(process.env.DAYS ?? 40)
 /** Moments that are written together: sooner done, but fewer writes to the disk than in truth. */
 const together = Number(process.env.TOGETHER ?? 50)
+/** Half of a 16 GB card. */
+const maxBytes = 8e9
 
 const dayMs = 24 * 3_600_000
 const nodes = 3
@@ -133,6 +136,9 @@ async function measure(operators: number): Promise<number> {
     `measured: ${blocks} blocks; at the end ${mb(writtenADay)} written a day; opened in ${openedMs.toFixed(0)} ms`,
   )
   console.log(`on the disk: ${kept.map(({ day, bytes }) => `${mb(bytes)} on day ${day.toFixed(0)}`).join(', ')}`)
+  // With operators, the growth can be extrapolated only once the tree is being pruned.
+  if (operators === 0 || blocks > 1.5 * 2 ** 20)
+    assert.ok(reckoned < maxBytes, `${mb(reckoned)} after ${years} years exceed the limit of ${mb(maxBytes)}`)
   return reckoned
 }
 

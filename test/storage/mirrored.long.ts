@@ -1,13 +1,14 @@
-// Rotation: failover hosts
+// Rotation: failover hosts external
 /** The class `mirrored` on two real hosts, in namespaces that are bound to no site. Head office is cordoned, and is the only voter. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { selectGroups } from '../lab/groups.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
 import { Shop, smallShop } from '../lab/sites/shop.ts'
 import * as admin from './mirror-admin-scenes.ts'
+import { external } from './mirror-external.ts'
 import { drain, endAgents, killPrimary, provision, pullCable, removeDatabase } from './mirror-scenes.ts'
 
-setDefaultTimeout(1800_000)
+setDefaultTimeout(3600_000)
 
 const conversion = { 'a local-path volume is converted': admin.convert }
 
@@ -34,6 +35,7 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
     'uninstalling the primary leaves no device behind': admin.uninstallPrimary,
   },
+  external: { "Kubernetes' external storage tests pass": external },
 }
 
 const chosen = selectGroups(Object.entries(groups).map(([name, scenes]) => ({ name, scenes })))

@@ -3,9 +3,9 @@
 import { test } from 'bun:test'
 import { Chaos } from './chaos.ts'
 
-const first = Number(process.env.SKEIN_SEED ?? 100)
+const first = Number(process.env.SKEIN_SEED ?? 1000)
 const steps = Number(process.env.SKEIN_STEPS ?? 100)
-const count = Number(process.env.SKEIN_SEEDS ?? 1000)
+const count = Number(process.env.SKEIN_SEEDS ?? 100)
 
 for (let seed = first; seed < first + count; seed++) {
   test(

@@ -1,6 +1,6 @@
 /**
- * Joins a server in each kind of site to founders in five kinds. SKEIN_FOUNDERS and SKEIN_JOINERS choose kinds, separated by
- * commas. SKEIN_WRITE_TABLE=1 has a founder in each kind, and writes docs/reference/network-pairs.md.
+ * Joins a server in each kind of site to a founder in each kind. SKEIN_FOUNDERS and SKEIN_JOINERS choose kinds, separated
+ * by commas. SKEIN_WRITE_TABLE=1 writes docs/reference/network-pairs.md.
  */
 import { expect, test } from 'bun:test'
 import { join } from 'node:path'
@@ -21,8 +21,6 @@ type Result = 'direct' | 'websocket' | 'relayed' | 'fails'
 
 const stablePorts: JoinerKind[] = ['public', 'plain', 'port-changing']
 const withoutUdp: JoinerKind[] = ['udp-blocked', 'proxy-only']
-/** Each other kind has the results of one of these. */
-const typicalFounders: FounderKind[] = ['public', 'plain', 'carrier', 'ipv6-only', 'udp-blocked']
 
 function expected(founder: FounderKind, joiner: JoinerKind, hasRendezvous: boolean): Result {
   const pair = [founder, joiner]
@@ -94,20 +92,15 @@ async function cellsOf(founder: FounderKind, joiners: JoinerKind[], hasRendezvou
   return cells
 }
 
-function chosen<Kind extends string>(variable: string, all: Kind[], usual = all): Kind[] {
-  const names = process.env[variable]?.split(',') ?? usual
+function chosen<Kind extends string>(variable: string, all: Kind[]): Kind[] {
+  const names = process.env[variable]?.split(',') ?? all
   const unknown = names.find((name) => !all.includes(name as Kind))
   if (unknown !== undefined) throw new Error(`${variable} names ${unknown}: choose from ${all.join(', ')}`)
   return all.filter((kind) => names.includes(kind))
 }
 
 test('each pair of networks connects by the expected path, or says why it cannot', async () => {
-  const founders = chosen(
-    'SKEIN_FOUNDERS',
-    founderKinds,
-    process.env.SKEIN_WRITE_TABLE ? founderKinds : typicalFounders,
-  )
-  const joiners = chosen('SKEIN_JOINERS', joinerKinds)
+  const [founders, joiners] = [chosen('SKEIN_FOUNDERS', founderKinds), chosen('SKEIN_JOINERS', joinerKinds)]
   const cells: Cell[] = []
   const errors: string[] = []
   const work = async () => {
