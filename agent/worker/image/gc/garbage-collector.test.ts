@@ -8,6 +8,7 @@ import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { writeImageArchive } from '../../../../test/fixtures/images/archive.ts'
 import { linesOf } from '../../../../test/lab/warning-lines.ts'
 import { newPodWorkerState } from '../../model/state.ts'
+import { defaultLimits } from '../../node/flags.ts'
 import { connectRuntime } from '../../runtime/connection.ts'
 import { testOnNode } from '../../test/namespace.ts'
 import { stateDirectoryOf } from '../../test/node.ts'
@@ -35,6 +36,8 @@ testOnNode('images on a disk that fills or fails', import.meta.path, { images: [
       clock: { ...systemClock, nowMs: () => (nowMs += 600_000), monotonicMs: () => 0 },
       pods: () => [{ pod: { spec }, memory, runtime: { sandboxes: [], containers: [] } }],
       isKept: () => isKept,
+      // This machine's own disk may be above the default threshold.
+      limits: { ...defaultLimits, highPercent: 100 },
       pageOfNode: async () => new Blob([ofOtherNode]).stream(),
     })
   const program = async () => join((await mounts.layersOf(nameOf(3)))[1]!.folder, 'program')
