@@ -1,6 +1,5 @@
 /** The bundled programs whose patch releases a release must follow: their locked versions, and the published ones. */
 
-import { join } from 'node:path'
 import { isOlder } from '../debian/version.ts'
 import { clientsPin, clientVersions, goPins, helmModule } from '../payload/go-pins.ts'
 import { goToolchain } from '../payload/go-toolchain.ts'
@@ -31,7 +30,7 @@ export function reasonFor(lock: Lock, name: string, version: string): Reason | u
 async function ask(command: string[], variables: Record<string, string>): Promise<string> {
   const env = { ...process.env, ...variables }
   // Bun needs a package.json above this folder, and Go must find no go.mod.
-  const child = Bun.spawn(command, { cwd: join(import.meta.dir, '..'), env, stderr: 'pipe', timeout: timeoutMs })
+  const child = Bun.spawn(command, { cwd: import.meta.dir, env, stderr: 'pipe', timeout: timeoutMs })
   const [output, errors, status] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])
   if (status === 0) return output
   if (child.signalCode) throw new Error(`no response in ${timeoutMs / 1000} s`)

@@ -50,7 +50,8 @@ test('quick runs each file that needs no root once, and none with root', () => {
 
 test('no test of quick uses the built executable', () => {
   const users = dependentsOf(graph, [executable])
-  // The runner's own code names the executable without running it.
+  // The runner's own code names the executable without running it. The lock check's test starts the runner.
+  users.delete('scripts/inputs/check.test.ts')
   expect(filesOf('quick').filter((file) => users.has(file) && !file.startsWith('scripts/testing/'))).toEqual([])
 })
 

@@ -151,8 +151,10 @@ test('one node downloads from the URL, and a wrong file is not downloaded again'
     },
   })
   await start(next, { source: `${web.url}release.json` })
+  // The command has read the manifest.
+  paths.length = 0
   writeFileSync(join(root, 'skein'), old)
-  expect([await run(), await run(), paths.splice(0).length]).toEqual(['Failed', 'Failed', 3])
+  expect([await run(), await run(), paths.splice(0)]).toEqual(['Failed', 'Failed', ['/skein']])
   writeFileSync(join(root, 'skein'), next)
   await steerUpgrade(context, 'resume')
   expect([await run(), paths]).toEqual(['Upgraded', ['/skein']])
