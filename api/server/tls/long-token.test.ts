@@ -9,12 +9,12 @@ const token = randomBytes(maxTokenBytes).toString('base64url').slice(0, maxToken
 let t: TestServer
 
 beforeAll(async () => {
-  const exec = async () => ({
-    stdout: new Blob(['said']).stream(),
-    exit: Promise.resolve({ exitCode: 0 }),
-    resize() {},
-    close() {},
-  })
+  // kubectl drops output that arrives before it has created its streams, so it gets an echo of its input.
+  const exec = async (_pod: unknown, { stdin }: { stdin?: boolean }) => {
+    const echo = new TransformStream<Uint8Array, Uint8Array>()
+    const streams = stdin ? { stdin: echo.writable, stdout: echo.readable } : { stdout: new Blob(['said']).stream() }
+    return { ...streams, exit: Promise.resolve({ exitCode: 0 }), resize() {}, close() {} }
+  }
   const tokens = new Map([[token, { name: 'ann', groups: ['system:masters'] }]])
   t = await startTestServer({ tokens, podStreams: { ...noPodStreams, exec } })
   const spec = { nodeName: 'n1', containers: [{ name: 'c', image: 'i' }] }
@@ -29,7 +29,8 @@ test.each([
   'kubectl exec works with the longest token over %s',
   async (_name, env) => {
     const kubeconfig = await t.kubeconfig('nobody', [])
-    const output = await t.kubectlWith({ env, kubeconfig }, `--token=${token}`, 'exec', 'p', '--', 'echo')
+    const command = [`--token=${token}`, 'exec', '-i', 'p', '--', 'cat']
+    const output = await t.kubectlWith({ env, kubeconfig, input: 'said' }, ...command)
     expect(output).toMatchObject({ code: 0, stdout: 'said' })
   },
   60_000,
