@@ -53,12 +53,12 @@ export function changes(old: Lock, debian: readonly DebianPackage[]): string[] {
 }
 
 /** Lists the locked packages of which Debian has a newer version, or says why the mirror could not be asked. */
-export function describeUpdates(): { text: string } {
+export function describeUpdates(): string {
   try {
     const old = readLock()
-    return { text: describeChanges(changes(old, debianEntries(old, false))) }
+    return describeChanges(changes(old, debianEntries(old, false)))
   } catch (error) {
-    return { text: `the lock file was not compared with Debian: ${(error as Error).message}` }
+    return `the lock file was not compared with Debian: ${(error as Error).message}`
   }
 }
 

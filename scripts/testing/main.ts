@@ -60,7 +60,7 @@ async function main(args: string[]): Promise<number> {
   }
   if (run.leftovers.failed > 0) printPart('clean-up', run.leftovers)
   // A full run says whether the executable needs a new build; that is no failure of what was tested.
-  if (plan.isFullRun) console.log(`\n${describeUpdates().text}`)
+  if (plan.isFullRun) console.log(`\n${describeUpdates()}`)
   if (plan.otherFiles.length > 0) printOtherTier(plan.otherFiles)
   return printTotal(sumOutcomes([...run.outcomes.values(), run.leftovers, ...plan.skippedFiles.map(skippedFile)]))
 }
