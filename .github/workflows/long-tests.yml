@@ -72,7 +72,7 @@ jobs:
         if: inputs.arguments == '--release'
         run: |
           { scripts/lock --check || true; scripts/test --release --list; } | tee "$RUNNER_TEMP/gate"
-          if grep -E 'OUTDATED|blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
+          if grep -E 'OUTDATED|UNKNOWN|blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

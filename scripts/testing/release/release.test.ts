@@ -173,7 +173,7 @@ test('each step of the rotation must have passed since the last release, within 
   expect(blocked()).toEqual([])
   record('after', 'passed', 2, 1)
   steps.push(longStep('after'))
-  expect(blocked()).toEqual([expect.stringContaining(`the rotation takes ${rotationMinutes + 1} minutes`)])
+  expect(blocked()).toEqual([expect.stringContaining(`the rotation takes ${rotationMinutes + 1} of`)])
 })
 
 test("a step's scale comes from its definition, and not from the caller's variables", async () => {

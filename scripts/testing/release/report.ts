@@ -83,6 +83,8 @@ export function blockers(gate: readonly Step[], rotation: readonly Step[], conte
   }
   const minutes = Math.ceil(expectedMinutes(rotation, rotationWidth, context.results))
   if (minutes > rotationMinutes)
-    found.push(`the rotation takes ${minutes} minutes, and may take ${rotationMinutes}: shorten or merge its tests`)
+    found.push(
+      `the rotation takes ${minutes} of ${rotationMinutes} allowed minutes, which blocks a release: shorten or merge its tests`,
+    )
   return found
 }
