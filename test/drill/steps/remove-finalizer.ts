@@ -15,19 +15,22 @@ export const step: Step = {
     pod.spec!.containers[0]!.image = image
     const file = outside.write(`${name}.json`, manifest(claim(name), pod))
     await admin.run(`kubectl create -f ${file}`)
-    if (await admin.succeeds(`kubectl wait pod/${name} --for=condition=Ready --timeout=60s`)) {
+    try {
+      if (!(await admin.succeeds(`kubectl wait pod/${name} --for=condition=Ready --timeout=60s`))) return skipped
       const { stdout: volume } = await admin.read(`kubectl get pvc/${name} -o jsonpath={.spec.volumeName}`)
       await admin.run(`kubectl delete pvc/${name} --wait=false`)
       await admin.run(`kubectl patch pvc/${name} --type=merge -p {"metadata":{"finalizers":null}}`)
       await hold()
-      const { trash = [] } = (await admin.json<{ trash?: { volume: string }[] }>('skein volumes list')) ?? {}
+      const volumes = await admin.json<{ trash?: { volume: string }[] }>('skein volumes list')
       // Another step may have evicted the pod, so it is read after the trash.
       const { stdout } = await admin.read(`kubectl get pod/${name} -o jsonpath={.status.phase}`)
-      if (stdout === 'Running' && !round.isRestored && trash.some((one) => one.volume === volume))
+      if (!volumes || stdout !== 'Running' || round.isRestored) return skipped
+      if (volumes.trash?.some((one) => one.volume === volume))
         round.wrongOutcomes.push(`the volume of the running pod ${name} is in the trash`)
+    } finally {
+      tasks.set(`delete the pod ${name}`, [
+        () => admin.succeeds(`kubectl delete -f ${file} --ignore-not-found --timeout=20s`),
+      ])
     }
-    tasks.set(`delete the pod ${name}`, [
-      () => admin.succeeds(`kubectl delete -f ${file} --ignore-not-found --timeout=20s`),
-    ])
   },
 }
