@@ -63,8 +63,11 @@ export function sourcesFor(self: NodeFacts, nodes: readonly NodeFacts[]): Source
     (node) => isHolder(node) && isNear(node) && node.phase === 'Trial' && node.name !== self.name,
   )
   if (restarting) return { waitsFor: restarting }
+  // No node copies from an edge node, and the URL has no deltas. An edge node restarts last, so waiting costs it no time.
+  const awaited: NodePhase[] = self.isEdge ? ['Pending', 'Downloading', 'Blocked'] : ['Downloading']
   const downloader = others.find(
-    (node) => node.phase === 'Downloading' && node.target === self.target && (far.length === 0 || isNear(node)),
+    (node) =>
+      awaited.includes(node.phase ?? 'Pending') && node.target === self.target && (far.length === 0 || isNear(node)),
   )
   return downloader && self.phase !== 'Downloading' ? { waitsFor: downloader } : { peers: far.map(({ name }) => name) }
 }

@@ -196,6 +196,18 @@ test('a node waits for a neighbour that restarts with the only copy in the site'
   expect(sourcesFor(self, nodes)).toEqual({ peers: ['b3', 'a1!'] })
 })
 
+test('an edge node uses the URL only if no full peer will download its executable', () => {
+  const { nodes } = new Rollout('a1! b1')
+  const [peer, edge] = nodes as [NodeFacts, NodeFacts]
+  edge.isEdge = true
+  for (const phase of [undefined, 'Pending', 'Downloading', 'Blocked'] as const) {
+    peer.phase = phase
+    expect(sourcesFor(edge, nodes)).toEqual({ waitsFor: peer })
+  }
+  for (const change of [{ target: 'arm64' }, { isOnline: false }, { phase: 'Done' }, { phase: 'Manual' }] as const)
+    expect(sourcesFor(edge, [{ ...peer, ...change }, edge])).toEqual({ peers: [] })
+})
+
 test('a standby that fails at each turn delays an upgrade by one hour in total', async () => {
   let [minute, waited] = [0, 0]
   const standbyObstacle = async () => (minute % 10 < 5 ? 'no room' : undefined)
