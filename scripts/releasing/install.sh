@@ -56,7 +56,8 @@ fetch() {
   { stream "${url%/}/$1" || : >"$work/.failed"; } | head -c "$(($2 + 1))" >"$work/$1" ||
     fail "cannot write to $bin_dir; check its free space"
   [ "$(wc -c <"$work/$1")" -le "$2" ] || fail "$1 is larger than expected; nothing was installed"
-  [ ! -e "$work/.failed" ] || fail "cannot download $1; check the URL and the connection"
+  [ ! -e "$work/.failed" ] ||
+    fail "cannot download $1; check the connection and the URL, which on GitHub ends with releases/download/TAG"
 }
 
 # Sets version, name, size and checksum. The manifest has one field per line, and is parsed only after it is verified.
@@ -65,7 +66,7 @@ read_manifest() {
   fetch release.json.sig 4096
   printf 'skein %s\n' "$key" >"$work/.signers"
   ssh-keygen -Y verify -f "$work/.signers" -I skein -n skein-release -s "$work/release.json.sig" <"$work/release.json" ||
-    fail 'the release was changed, or signed by another key; nothing was installed'
+    fail 'the release was changed, or signed by another key; nothing was installed. If the publisher has a new key, name it with --key'
   grep -q '^  "format": 1,$' "$work/release.json" || fail 'the release has a newer format; use its own install.sh'
   tr -d '",:' <"$work/release.json" | awk -v target="$target" '
     /^  version / { version = $2 }
@@ -99,7 +100,7 @@ print_next_step() {
     echo "Remove $bin_dir/skein. Then upgrade the package that owns $program, or name its directory with --bin-dir." >&2
     return
   fi
-  echo 'On a new server, run: skein check, then skein install. On an existing node, run: systemctl restart skein'
+  echo "On a new server, run as root: $bin_dir/skein check, then $bin_dir/skein install. On an existing node: systemctl restart skein"
 }
 
 main() {

@@ -104,7 +104,7 @@ test.each([
 
 test('accepts another signer only with --key', async () => {
   const { url } = await release({ key: 'other' })
-  expect(await install([url])).toContain('signed by another key')
+  expect(await install([url])).toMatch(/signed by another key.*--key/)
   expect(await install([url, '--key', join(root, 'other.pub')])).toContain('1.10.0 linux-x64')
   expect(await install([good.url, '--key', join(root, 'other.pub')])).toContain('signed by another key')
   expect(await install([url, '--key', join(root, 'other')])).toContain('must name a public key')
@@ -119,7 +119,7 @@ test('downgrades only with --version', async () => {
 
 test('explains a wrong URL and an unsuitable machine', async () => {
   expect(await install([])).toContain('URL of the release is missing')
-  expect(await install([`${good.url}/none`])).toContain('cannot download release.json')
+  expect(await install([`${good.url}/none`])).toMatch(/cannot download release.json.*releases\/download\/TAG/)
   expect(await install([good.url], { machine: 'armv7l' })).toContain('this is Linux armv7l')
   expect(await install([(await release({ targets: ['linux-arm64'] })).url])).toContain('no executable for linux-x64')
   expect(await install([(await release({ status: 1 })).url])).toContain('does not run on this machine')

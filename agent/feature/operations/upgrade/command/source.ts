@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { request } from '../../../../../mesh/outbound/request.ts'
+import { type OutboundResponse, request } from '../../../../../mesh/outbound/request.ts'
 import { CommandError, usageStatus } from '../../../../framework/command.ts'
 import { manifestName, maxManifestBytes, signatureName } from '../../../../release/manifest.ts'
 import { urlProblem } from '../model/settings.ts'
@@ -9,11 +9,20 @@ import { urlOf } from '../transfer/download.ts'
 
 const limits = { timeoutMs: 60_000, maxBytes: maxManifestBytes, maxRedirects: 10 }
 
+const unreadable = (place: string, error: unknown) =>
+  new CommandError(`cannot read ${place}: ${(error as Error).message}`)
+
+/** Names the host, which after a redirect is not that of the user's URL. */
+function refusal({ status, url }: OutboundResponse): Error {
+  const advice = "; name the public directory of the release's files, which on GitHub ends with releases/download/TAG"
+  return new Error(`HTTP status ${status} from ${new URL(url).host}${status === 404 ? advice : ''}`)
+}
+
 /** Reads a small text file or URL. */
 export async function readText(place: string, isUrl = false): Promise<string> {
   try {
     const response = isUrl ? await request(place, limits) : undefined
-    if (response?.ok === false) throw new Error(`HTTP status ${response.status}`)
+    if (response?.ok === false) throw refusal(response)
     let bytes = Buffer.alloc(0)
     for await (const part of response ? response.body : Bun.file(place).stream()) {
       bytes = Buffer.concat([bytes, part])
@@ -21,7 +30,7 @@ export async function readText(place: string, isUrl = false): Promise<string> {
     }
     return bytes.toString()
   } catch (error) {
-    throw new CommandError(`cannot read ${place}: ${(error as Error).message}`)
+    throw unreadable(place, error)
   }
 }
 
@@ -31,9 +40,11 @@ export async function readText(place: string, isUrl = false): Promise<string> {
  */
 async function permanentUrl(directory: string, redirectsLeft: number = limits.maxRedirects): Promise<string> {
   const url = new URL(urlOf(directory, manifestName))
-  // The caller reports a failure when it reads the manifest.
-  using response = await request(url, { ...limits, maxRedirects: 0 }).catch(() => undefined)
-  const next = URL.parse(response?.headers.get('location') ?? '', url.href)
+  using response = await request(url, { ...limits, maxRedirects: 0 }).catch((error) => {
+    throw unreadable(url.href, error)
+  })
+  if (response.status >= 400) throw unreadable(url.href, refusal(response))
+  const next = URL.parse(response.headers.get('location') ?? '', url.href)
   if (redirectsLeft === 0 || next?.origin !== url.origin || next.href === url.href) return directory
   if (urlProblem(next.href) || !next.href.endsWith(`/${manifestName}`)) return directory
   return permanentUrl(next.href.slice(0, -manifestName.length), redirectsLeft - 1)

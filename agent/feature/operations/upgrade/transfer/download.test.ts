@@ -97,3 +97,13 @@ test.each([true, false])(
     expect(receivedBytes).toBe(content.length + (hasRanges ? 0 : 1000))
   },
 )
+
+test('every attempt reports that the file on the server is truncated', async () => {
+  await using web = Bun.serve({
+    hostname: '127.0.0.1',
+    port: 0,
+    fetch: ({ headers }) => new Response(content.subarray(0, 1000), { status: headers.has('range') ? 416 : 200 }),
+  })
+  Object.assign(options, { peers: [], url: web.url.href })
+  for (const _ of [1, 2]) await expect(download(file, options)).rejects.toThrow('ended after 1000')
+})

@@ -71,6 +71,9 @@ async function fetchUrl(
   const { signal } = options
   // The limit is checked below, because a resumed download may start again from zero.
   using response = await request(urlOf(options.url!, name), { ...limits, headers, signal, maxBytes: Infinity })
+  const endedEarly = () => new Error(`${name} ended after ${size} of ${sizeBytes} bytes`)
+  // The server's file has no bytes after those that this node has.
+  if (response.status === 416) throw endedEarly()
   if (!response.ok) throw new Error(`HTTP status ${response.status} for ${name}`)
   if (response.status !== 206) size = 0
   await file.truncate(size)
@@ -84,5 +87,5 @@ async function fetchUrl(
       await options.received(piece.length)
     }
   }
-  if (size < sizeBytes) throw new Error(`${name} ended after ${size} of ${sizeBytes} bytes`)
+  if (size < sizeBytes) throw endedEarly()
 }
