@@ -60,7 +60,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       # The workflow cannot commit, so a cache carries its results to the next night and to the release.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         id: results
         with:
           path: ${{ env.RESULTS }}
@@ -77,7 +77,7 @@ jobs:
         with:
           init-shell: none
       # A cache cannot change, and each night builds other programs, so each run saves its own. A tag can read those of the default branch.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         id: programs
         with:
           path: ${{ env.PROGRAMS }}
@@ -89,21 +89,23 @@ jobs:
         timeout-minutes: 320
         env:
           ARGUMENTS: ${{ inputs.arguments || '--rotation --minutes 210' }}
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always() && steps.tests.outcome != 'skipped'
         with:
           path: ${{ env.RESULTS }}
           key: ${{ steps.results.outputs.cache-primary-key }}
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always() && steps.tests.outcome != 'skipped'
         with:
           path: ${{ env.PROGRAMS }}
           key: ${{ steps.programs.outputs.cache-primary-key }}
-      - uses: actions/upload-artifact@v4
+      # A colon in one path, as in the logs of a failed step, would fail the whole upload.
+      - run: tar --create --gzip --ignore-failed-read --file logs.tar.gz dist/release-tests dist/drill
+        if: always()
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: long-tests-${{ github.run_attempt }}
           path: |
             ${{ env.RESULTS }}
-            dist/release-tests
-            dist/drill
+            logs.tar.gz

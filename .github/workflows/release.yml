@@ -42,7 +42,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
       # Carries the locked packages to the build, because Debian may replace one of them during the tests.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/skein/debian
           key: locked-packages-${{ hashFiles('scripts/inputs.lock') }}
@@ -79,7 +79,7 @@ jobs:
         with:
           persist-credentials: false
       # The build compares these files with the lock file. It restores no compiled programs, which it could not verify.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: ~/.cache/skein/debian
           key: locked-packages-${{ hashFiles('scripts/inputs.lock') }}

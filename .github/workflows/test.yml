@@ -23,7 +23,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             ~/.cache/skein/*
@@ -31,7 +31,7 @@ jobs:
           key: test-${{ hashFiles('scripts/inputs.lock', 'scripts/payload/**') }}
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: test-logs
           path: ~/.cache/skein/test-logs
