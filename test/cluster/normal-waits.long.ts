@@ -13,6 +13,8 @@ const timeoutMs = 600_000
 /** The lab has one public server and no name server. */
 const ofTheLab = ['discovery-single-point', 'outside-dns']
 const ofThePowerCut = ['node-silent', 'NodeDead', 'NodeNotReady', 'FailedOver', 'VolumeDiverged', 'volume-diverged']
+/** Kubernetes' kubelet also reports this, because the first probe runs before PostgreSQL listens. */
+const ofAStartingDatabase = /^Readiness probe failed: dial tcp \S+:5432: connect:/
 
 let shop: Shop
 let till: Till
@@ -32,7 +34,8 @@ async function complaintsDuring(action: () => Promise<void>, expected: string[] 
     for (const { code, title } of brokenOf(JSON.parse(stdout))) note(code, title)
   }
   const events: Event[] = JSON.parse(await office.kubectl(['get', 'events', '-A', '-o', 'json'])).items
-  for (const { type, reason = '', message = '' } of events) if (type === 'Warning') note(reason, message)
+  for (const { type, reason = '', message = '' } of events)
+    if (type === 'Warning' && !ofAStartingDatabase.test(message)) note(reason, message)
   for (const { name, directory } of cluster.servers) {
     const log = await Bun.file(join(directory, 'agent.log')).text()
     for (const line of log.match(/^\{"level":"error".*/gm) ?? []) note(name, line)
