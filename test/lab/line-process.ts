@@ -3,16 +3,19 @@ export class LineProcess {
   readonly #child: Bun.Subprocess<'pipe', 'pipe', 'inherit'>
   readonly #waiting = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>()
   #nextId = 1
+  #failure?: Error
 
   constructor(command: string[]) {
     this.#child = Bun.spawn(command, { stdin: 'pipe', stdout: 'pipe', stderr: 'inherit' })
     this.#read().catch((error: Error) => {
+      this.#failure = error
       for (const { reject } of this.#waiting.values()) reject(error)
     })
   }
 
   // biome-ignore lint/suspicious/noExplicitAny: each command has an answer of its own, checked by the tests
   call(command: string, options: object = {}): Promise<any> {
+    if (this.#failure) return Promise.reject(this.#failure)
     const id = this.#nextId++
     this.#child.stdin.write(`${JSON.stringify({ id, command, ...options })}\n`)
     this.#child.stdin.flush()

@@ -102,7 +102,7 @@ export const applicationFaults: Rows = {
   'deleted-service': deleting('service', /^ingress-without-service/, /create the Service/),
   'failed-job': applying(
     /^job-failed/,
-    /job\/web/,
+    /kubectl logs web-/,
     [{ apiVersion: 'batch/v1', kind: 'Job', metadata, spec: failingJob }],
     'job/web',
   ),

@@ -10,9 +10,9 @@ export const derivedFiles = {
   'snapshotter-database': `${snapshotter}/metadata.db`,
   'unpacked-layers': `${snapshotter}/snapshots/**`,
   'image-documents': `${runtime}/io.containerd.content.v1.content/**`,
-  'container-state': `{${runtime}/io.containerd.{grpc,sandbox,runtime}*/**,worker/logs/**,worker/containerd{.log,-*.toml}}`,
+  'container-state': `{${runtime}/io.containerd.{grpc,sandbox,runtime}*/**,worker/{logs,kept-logs}/**,worker/containerd{.log,-*.toml}}`,
   'network-state': 'network/**',
-  lists: `{${runtime}/skein-images/*,worker/{image-*.json,image-layers/*,runtime-repairs.json,agent-run.json,usage/**,evidence/**},identity/{serving,discovery,notified,disk-writes}.json,run/object-work}`,
+  lists: `{${runtime}/skein-images/*,worker/{image-*.json,image-layers/*,runtime-repairs.json,agent-run.json,availability.jsonl,usage/**,evidence/**},identity/{serving,discovery,notified,disk-writes}.json,run/object-work}`,
   programs: '{payload/*/bin/*,worker/btrfs-progs/bin/*}',
 }
 
