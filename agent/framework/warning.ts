@@ -20,6 +20,7 @@ export const faults = {
   'guard-port': "The guards of the site's servers cannot reach each other.",
   witness: 'Another server cannot use the same witness.',
   'backup-destination': 'A node cannot copy backups to a destination.',
+  'volume-full': 'A PVC that the workload mounts is full.',
   workload: 'The pods of the same workload keep crashing.',
 } as const
 
@@ -99,6 +100,8 @@ export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope'
   isFirstHand?: boolean
   /** For an address that does not serve: why, and the subjects of the workloads that lack a pod. */
   unserved?: { address: string; reason: string; workloads: readonly string[] }
+  /** For a workload: the full PVC that stops it, as `NAMESPACE/NAME`. */
+  fullPvc?: string
 }
 
 /** Every warning of the part `loss` has these. */
@@ -118,7 +121,8 @@ export interface LossDetails {
   isFirstHand?: boolean
 }
 
-interface Occurrence extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite' | 'isFirstHand' | 'unserved'> {
+interface Occurrence
+  extends Pick<Warning, 'loss' | 'peer' | 'aboutNodes' | 'aboutSite' | 'isFirstHand' | 'unserved' | 'fullPvc'> {
   /** Must stay the same while the problem lasts. */
   subject?: string
   /** For a namespaced object: `NAMESPACE/NAME` or `Kind NAMESPACE/NAME`. It is the default subject. */
@@ -165,6 +169,7 @@ export function defineWarning<Args extends unknown[]>(
       aboutSite,
       isFirstHand,
       unserved,
+      fullPvc,
     } = describe(...args)
     const namespace = /^(?:\w+ )?([a-z0-9-]+)\//.exec(object)?.[1]
     return {
@@ -184,6 +189,7 @@ export function defineWarning<Args extends unknown[]>(
       ...(aboutSite && { aboutSite }),
       ...(isFirstHand && { isFirstHand }),
       ...(unserved && { unserved }),
+      ...(fullPvc && { fullPvc }),
     }
   }
   return Object.assign(raise, { kind })

@@ -15,13 +15,14 @@ import { podsCannotStart } from '../../../worker/runtime/warnings.ts'
 import { snapshotUploadFailed } from '../../data/backup/scheduled/warnings.ts'
 import { volumeBackupFailed } from '../../data/backup/volume/model/warnings.ts'
 import { fileSystemReadOnly } from '../../data/disk-health/warnings.ts'
-import { volumeCopyStale, volumePrimaryDead } from '../../data/volumes/overview/warnings.ts'
+import { volumeCopyStale, volumeNearlyFull, volumePrimaryDead } from '../../data/volumes/overview/warnings.ts'
+import { fullnessOf } from '../../data/volumes/shared/fullness.ts'
 import { guardUnreachable } from '../../sites/fencing/grants/warnings.ts'
 import { guardFailing, podsFenced } from '../../sites/fencing/warnings.ts'
 import { serverYielded } from '../../sites/fencing/yield/warnings.ts'
 import { siteLogFailing, siteLogNoQuorum } from '../../sites/site-log/warnings.ts'
 import { witnessUnusable } from '../../sites/witness/warnings.ts'
-import { crashLoop, workloadUnavailable } from '../alerts/applications/warnings.ts'
+import { crashLoop, withDiagnosis, workloadUnavailable } from '../alerts/applications/warnings.ts'
 import { groupIncidents } from './incident/group.ts'
 import type { Observation } from './incident/observation.ts'
 import { withOutages } from './incident/outages.ts'
@@ -61,6 +62,7 @@ const fenced = podsFenced(['shop/db-0'], true)
 const noGuard = (node: string) => guardUnreachable([node], 1, 'grants')
 const primaryDead = volumePrimaryDead('shop/db', 'a2', true, 'due')
 const yielded = serverYielded('a2', 'EIO')
+const fullPvc = { because: 'its PVC db is full', remedy: 'enlarge it', fullPvc: 'shop/db' }
 const dead: Reports = { o1: [nodeSilent('a2'), primaryDead], a1: [siteLogNoQuorum('a'), fenced] }
 
 const faults: Record<string, Reports> = {
@@ -79,6 +81,10 @@ const faults: Record<string, Reports> = {
   'clock-skew on a2': { a2: [clockSkew(1e6)] },
   'cpu-starved on a2': { o1: [linkUnstable('a2', 9)], a2: [linkUnstable('o1', 9), cpuStarved()] },
   'workload-crash-loop shop/statefulset/db': { o1: [workloadUnavailable(db), crashLoop(db, 'db-0', 'db')] },
+  'volume-nearly-full shop/db on a2': {
+    o1: [workloadUnavailable(db, fullPvc), withDiagnosis(crashLoop(db, 'db-0', 'db'), fullPvc)],
+    a2: [volumeNearlyFull('shop/db', fullnessOf(2 ** 30, 2 ** 30)!)],
+  },
 }
 
 test.each(Object.entries(faults))('%s is one incident, which hides no other fault', (id, reports) => {

@@ -276,6 +276,7 @@ export const volumeNearlyFull = defineWarning(
     severity: 'warning',
     scope: 'node',
     causedBy: [],
+    signals: 'volume-full',
     summary: 'A replicated volume is more than 90% full. From 99% it is critical.',
     remedy: 'Increase spec.resources.requests.storage of the PVC, or delete files.',
   },

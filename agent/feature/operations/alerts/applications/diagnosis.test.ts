@@ -58,7 +58,7 @@ const storedOn = (...servers: string[]): Scene => ({
   volumes: servers.map((primary) => ({ ...meta(primary), status: { primary } })),
 })
 
-function linesOf(scene: Scene, warnings: Warning[] = [], { onlyAlerts = false } = {}): string {
+function warningsOf(scene: Scene, warnings: Warning[] = [], { onlyAlerts = false } = {}): Warning[] {
   const all: Scene = { namespaces: [meta('shop')], nodes: [node('a'), node('b')], ...web({}), ...scene }
   const list = ({ resource }: { resource: string }) => (all[resource] ?? []) as ApiObject[]
   const view: ClusterView = {
@@ -71,9 +71,12 @@ function linesOf(scene: Scene, warnings: Warning[] = [], { onlyAlerts = false } 
   const state = { view, nowMs, nodeCidr: '10.44.0.0/16', warnings }
   const [report] = diagnosed([{ node: 'a', linked: [], warnings }], 'a', state)
   return [...(onlyAlerts ? [] : currentOutages(state)).map(({ warning }) => warning), ...report!.warnings!]
+}
+
+const linesOf = (...args: Parameters<typeof warningsOf>): string =>
+  warningsOf(...args)
     .map(({ line }) => line)
     .join('\n')
-}
 
 const serving = (targetPort: number | string, from?: object[]): Scene => ({
   ...web({ readyReplicas: 1 }),
@@ -241,9 +244,12 @@ test('no remedy deletes a pod on a server that does not respond', () => {
 
 test("the alert of a crash loop names the full volume from another node's report", () => {
   const loop = crashLoop({ kind: 'StatefulSet', namespace: 'shop', name: 'web' }, 'web-0', 'main')
-  const lines = linesOf({ ...storedOn('a'), pods: [pod(crashing(), mounts('on-a'))] }, [
-    loop,
-    volumeNearlyFull('shop/on-a', fullnessOf(2 ** 30, 2 ** 30)!),
+  const scene = { ...storedOn('a'), pods: [pod(crashing(), mounts('on-a'))] }
+  const reported = [loop, volumeNearlyFull('shop/on-a', fullnessOf(2 ** 30, 2 ** 30)!)]
+  const lines = linesOf(scene, reported)
+  expect(warningsOf(scene, reported).flatMap(({ code, fullPvc }) => (fullPvc ? `${code} ${fullPvc}` : []))).toEqual([
+    'workload-unavailable shop/on-a',
+    'workload-crash-loop shop/on-a',
   ])
   expect(lines).toMatch(/crash loop, because its PVC on-a is full: enlarge it with kubectl patch pvc\/on-a .*1536Mi/)
 })

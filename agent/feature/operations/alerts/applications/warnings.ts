@@ -21,12 +21,14 @@ const explained = (text: string, { because, remedy }: Diagnosis) => ({ text: `${
 export function withDiagnosis(warning: Warning, diagnosis?: Diagnosis): Warning {
   if (!diagnosis) return warning
   const { text, remedy } = explained(warning.text, diagnosis)
-  return { ...warning, text, remedy, line: `${text}: ${remedy}` }
+  const { fullPvc } = diagnosis
+  return { ...warning, text, remedy, line: `${text}: ${remedy}`, ...(fullPvc && { fullPvc }) }
 }
 
 const aboutCause = (object: Named, problem: string, diagnosis: Diagnosis) => ({
   object: subjectOf(object),
   ...explained(about(object, problem).text, diagnosis),
+  fullPvc: diagnosis.fullPvc,
 })
 
 export const crashLoop = defineWarning(
@@ -35,7 +37,7 @@ export const crashLoop = defineWarning(
     isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
-    causedBy: [],
+    causedBy: ['volume-full'],
     signals: 'workload',
     summary:
       'A container is in CrashLoopBackOff after three or more restarts, or pods keep exceeding their storage limit.',
@@ -53,7 +55,7 @@ export const workloadUnavailable = defineWarning(
     isForTenants: true,
     severity: 'critical',
     scope: 'cluster',
-    causedBy: ['pod-node', 'workload'],
+    causedBy: ['pod-node', 'volume-full', 'workload'],
     plural: 'workloads have no ready pod',
     summary: 'A Deployment, StatefulSet or DaemonSet has had no ready pod for five minutes.',
     remedy: 'Read the events of the workload and its pods.',
@@ -73,7 +75,7 @@ export const workloadStuck = defineWarning(
     isForTenants: true,
     severity: 'warning',
     scope: 'cluster',
-    causedBy: ['any-node'],
+    causedBy: ['any-node', 'volume-full'],
     plural: 'workloads cannot start all their pods',
     summary: 'A rollout, a replica or a Job cannot start, for a known reason. Only health and alerts show it.',
     remedy: 'Correct the stated cause.',
@@ -261,6 +263,7 @@ export const pvcNearlyFull = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: ['volume-disk'],
+    signals: 'volume-full',
     summary: 'The file system of a mounted PVC has less than 10% of its space or inodes left. Below 1% it is critical.',
     remedy: 'Delete files, or expand the volume or its disk.',
   },

@@ -22,6 +22,7 @@ function signOf({ id: { node, subject }, warning }: Symptom): Sign | undefined {
 /** Whether the symptom is in the place where the sign's fault has effects. */
 function isInReach(sign: Sign, { id, warning, nodes: reporters }: Symptom, { nodes }: Observation): boolean {
   if (sign.fault === 'workload' || sign.fault === 'witness') return id.subject === sign.subject
+  if (sign.fault === 'volume-full') return warning.fullPvc === sign.subject
   // The warning about a volume's backup has no field for its destination.
   if (sign.fault === 'backup-destination') return !faultOf(warning) || id.subject === sign.subject
   if (sign.fault === 'guard-port') {

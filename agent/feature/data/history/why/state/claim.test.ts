@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
 import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import { podsCannotStart } from '../../../../../worker/runtime/warnings.ts'
+import { volumeNearlyFull } from '../../../volumes/overview/warnings.ts'
 import { explainClaim } from './claim.ts'
 import type { Facts } from './facts.ts'
 import { explainPod } from './pod.ts'
@@ -49,7 +50,7 @@ test('a cut-off server is a cause only from outside its site', () => {
 })
 
 test("a starting pod is explained by its server's fault, and not by another application's outage", () => {
-  const codes = ['workload-unavailable', podsCannotStart.kind.code]
+  const codes = ['workload-unavailable', volumeNearlyFull.kind.code, podsCannotStart.kind.code]
   const facts = {
     get: () => 'hidden',
     list: () => [],

@@ -65,7 +65,8 @@ export function serverObstacles(facts: Facts, name: string): Finding[] {
 /** A risk, or the outage of another application on the same server, does not keep a pod from starting. */
 export function isServerFault({ kind, code }: Incident): boolean {
   const { signals, isHealthCheck } = warningKindOf(code) ?? {}
-  return kind !== 'other' || isHealthCheck === true || (signals !== undefined && signals !== 'workload')
+  const isOfApplication = signals === 'workload' || signals === 'volume-full'
+  return kind !== 'other' || isHealthCheck === true || (signals !== undefined && !isOfApplication)
 }
 
 const isDrainOf = ({ code, subject }: Incident, name: string): boolean => code === 'drain-blocked' && subject === name

@@ -19,6 +19,8 @@ export interface Diagnosis {
   isIndirect?: boolean
   /** A NetworkPolicy drops the traffic. The address still counts as serving, so it raises no alert. */
   isByPolicy?: boolean
+  /** The full PVC that is the cause, as `NAMESPACE/NAME`. */
+  fullPvc?: string
 }
 
 /** The objects of one namespace and the cluster-scoped objects, as far as the user may read them. */

@@ -94,7 +94,7 @@ function withSurroundings(objects: Objects, pod: Pod, symptom: Diagnosis): Diagn
     if (!remedy) return undefined
     // A database that cannot allocate its next file stops before the last byte is used.
     return isFull
-      ? ownFault(`its PVC ${name} is full`, remedy)
+      ? { ...ownFault(`its PVC ${name} is full`, remedy), fullPvc: `${pod.metadata!.namespace}/${name}` }
       : { because: `${symptom.because}, and its PVC ${name} is nearly full`, remedy: `${symptom.remedy}; ${remedy}` }
   })
   if (full) return { ...full, isIndirect: true }
