@@ -76,6 +76,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # Only these programs go on the PATH, so that the environment's other tools do not hide Debian's.
+      - name: Install Java, Maven and Python, which Debian 12 has only in older releases
+        run: |
+          micromamba create --yes --quiet --prefix /opt/clients --override-channels --channel conda-forge openjdk=25 maven python=3.15
+          ln --symbolic /opt/clients/bin/java /opt/clients/bin/javac /opt/clients/bin/mvn /opt/clients/bin/python3.15 /usr/local/bin
       # A cache cannot change, and each night builds other programs, so each run saves its own. A tag can read those of the default branch.
       - uses: actions/cache/restore@v5
         id: programs

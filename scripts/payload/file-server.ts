@@ -15,7 +15,7 @@ export const fileServerArchivePath = (target: Target, dist: string): string =>
 
 function compileFixes(target: Target): Uint8Array {
   const source = join(import.meta.dir, 'ganesha-fixes.c')
-  const command = [cCompiler(target), '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-s']
+  const command = [cCompiler(target), '-std=gnu2x', '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-s']
   const id = sha256(JSON.stringify([command, readFileSync(source, 'utf8')])).slice(0, 16)
   const folder = fillOnce(join(cacheDirectory('file-server'), id), (fresh) => {
     run([...command, '-o', join(fresh, 'library'), source])

@@ -17,7 +17,7 @@ export interface GoToolchain {
 
 export function goCompilerPackages(host: Target): PackageName[] {
   const { architecture } = debianNames[host]
-  return ['golang-1.26-go', 'golang-1.26-src'].map((name) => ({ name, suite: 'trixie-backports', architecture }))
+  return ['golang-1.27-go', 'golang-1.27-src'].map((name) => ({ name, suite: 'trixie-backports', architecture }))
 }
 
 let unpacked: GoToolchain | undefined

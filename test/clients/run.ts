@@ -37,7 +37,7 @@ export async function prepareClient(language: Language): Promise<string[]> {
   }
   if (language === 'python') {
     const python = join(folder, 'bin/python')
-    if (!existsSync(python)) await run(['python3', '-m', 'venv', folder])
+    if (!existsSync(python)) await run(['python3.15', '-m', 'venv', folder])
     await run([python, '-m', 'pip', 'install', '--quiet', '--requirement', join(source, 'requirements.txt')])
     return [python, join(source, 'client.py')]
   }

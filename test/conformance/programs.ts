@@ -37,7 +37,7 @@ export const go = (...args: string[]) =>
 export async function build(): Promise<void> {
   if (isBuilt()) return
   for (const [program, advice] of [
-    ['go', 'get Go 1.26 or newer from go.dev'],
+    ['go', 'get Go 1.27 or newer from go.dev'],
     ['debootstrap', 'apt-get install debootstrap'],
   ] as const) {
     if (Bun.which(program) === null) throw new Error(`${program} is missing, and Kubernetes' tests need it: ${advice}`)

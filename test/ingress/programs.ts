@@ -9,7 +9,7 @@ const release = /gateway-api\/conformance v(\S+)/.exec(readFileSync(join(source,
 
 /** Gateway API's tests, their echo server, and the folder of the project's own definitions. Built once; needs Go. */
 export async function gatewayPrograms() {
-  if (Bun.which('go') === null) throw new Error("Gateway API's tests need Go 1.26 or newer: get it from go.dev")
+  if (Bun.which('go') === null) throw new Error("Gateway API's tests need Go 1.27 or newer: get it from go.dev")
   const go = (...words: string[]) =>
     output(['go', '-C', source, ...words], { env: { CGO_ENABLED: '0' }, timeoutMs: 3600_000 })
   const folder = join(cacheDirectory('gateway-conformance'), release)

@@ -30,7 +30,7 @@ export class DelayBox {
   ): Promise<DelayBox> {
     const folder = await mkdtemp(join(tmpdir(), 'skein-delay-box-'))
     const program = join(folder, 'delay-box')
-    await output(['cc', '-O2', '-Wall', '-o', program, join(import.meta.dir, 'delay-box.c')])
+    await output(['cc', '-std=gnu2x', '-O2', '-Wall', '-o', program, join(import.meta.dir, 'delay-box.c')])
     const namespaces = [one, other].map(({ host }) => `/run/netns/${host.name}`)
     const figures = [
       String(path.roundTripMs * 1000),

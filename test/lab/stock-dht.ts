@@ -32,7 +32,6 @@ export class StockDht {
     const addresses = numbers.map((number) => `addr replace 51.10.0.${number}/24 dev wan\n`)
     await host.output(['ip', '-batch', '-'], { stdin: addresses.join('') })
     const program = join(import.meta.dir, 'stock-dht-nodes.cjs')
-    // The current udx-native and sodium-native crash Node.js 20, which the host may have.
     return new StockDht(host, new LineProcess(host.command([await nativeNode(), program, hyperdht])))
   }
 

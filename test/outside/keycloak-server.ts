@@ -24,7 +24,7 @@ async function archive(): Promise<string> {
   return path
 }
 
-/** Keycloak's own distribution. It needs Java 17 or later, and Maven for the download. */
+/** Keycloak's own distribution. It needs Java, and Maven for the download. */
 export class Keycloak {
   private constructor(
     private readonly outside: OutsideHost,

@@ -13,7 +13,8 @@ export async function shimLibrary(): Promise<string> {
   const part = `${library}.${process.pid}`
   const compiler = Bun.which('cc') ?? Bun.which('gcc')
   if (compiler === null) throw new Error('no C compiler: install gcc and libc6-dev')
-  const child = Bun.spawn([compiler, '-shared', '-fPIC', '-O1', '-o', part, source, '-ldl'], { stderr: 'pipe' })
+  const flags = ['-std=gnu2x', '-shared', '-fPIC', '-O1']
+  const child = Bun.spawn([compiler, ...flags, '-o', part, source, '-ldl'], { stderr: 'pipe' })
   const report = await new Response(child.stderr).text()
   if ((await child.exited) !== 0) throw new Error(`${compiler} failed: ${report}`)
   renameSync(part, library)

@@ -36,6 +36,7 @@ function printNeeds(steps: readonly Step[], { filesOf }: Inputs): undefined {
   for (const version of neededReleases(sources, versions)) console.log(`release=${version}`)
   if (uses('test/conformance/run.ts')) console.log('kubernetes')
   if (uses('test/clients/opentofu.long.ts')) console.log('micromamba')
+  if (uses('test/clients/clients.long.ts') || uses('test/outside/keycloak-server.ts')) console.log('java-and-python')
 }
 
 export async function release(args: string[]): Promise<Outcome | undefined> {

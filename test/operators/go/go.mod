@@ -1,7 +1,7 @@
 // Below cert-manager, whose webhook is in a package for its own modules alone.
 module github.com/cert-manager/cert-manager/skein
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/prometheus-operator/prometheus-operator/cmd/operator

@@ -1,6 +1,6 @@
 module skein.test/thanos
 
-go 1.26.8
+go 1.27.0
 
 tool github.com/thanos-io/thanos/cmd/thanos
 
