@@ -196,7 +196,7 @@ async function* readLines(reader: TunnelReader, maxLineBytes: number): AsyncGene
   let parts: Buffer[] = []
   let sizeBytes = 0
   for (let chunk = await reader.chunk(); chunk !== undefined; chunk = await reader.chunk()) {
-    for (let start = 0; start < chunk.length; ) {
+    for (let start = 0; start < chunk.length;) {
       const newline = chunk.indexOf('\n', start)
       const end = newline < 0 ? chunk.length : newline
       sizeBytes += end - start

@@ -16,7 +16,7 @@ const collectBytes = 4 * 1024 * 1024
 async function* archivePieces({ path, offsetBytes, sizeBytes }: ArchiveLocation): AsyncGenerator<Uint8Array> {
   const handle = await open(path, constants.O_RDONLY)
   try {
-    for (let at = 0; at < sizeBytes; ) {
+    for (let at = 0; at < sizeBytes;) {
       const buffer = Buffer.allocUnsafe(Math.min(readBytes, sizeBytes - at))
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, offsetBytes + at)
       if (bytesRead === 0) throw new Error(`${path} ends early`)

@@ -63,8 +63,7 @@ export interface ObjectList<T> {
 }
 
 export type WatchEvent<T> =
-  | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
-  | { type: 'BOOKMARK'; resourceVersion: string }
+  { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T } | { type: 'BOOKMARK'; resourceVersion: string }
 
 /** Subresources that take or give another kind of object are reached through `subresource`. */
 export interface ResourceClient<T extends KubernetesObject> {

@@ -62,7 +62,7 @@ export async function* untilEnd(reader: ByteReader): AsyncGenerator<Uint8Array> 
 }
 
 async function* exactly(reader: ByteReader, length: number): AsyncGenerator<Uint8Array> {
-  for (let left = length; left > 0; ) {
+  for (let left = length; left > 0;) {
     const bytes = await reader.read(left)
     if (!bytes) throw new ExchangeError('the response ended early')
     left -= bytes.length

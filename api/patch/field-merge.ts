@@ -63,7 +63,7 @@ function mergeLists(under: unknown[], over: unknown[], type: ListType): unknown[
     result.push(mergeFields(isSingle ? old[0] : undefined, item, inner))
     if (shared[nextShared] === element) nextShared++
   }
-  for (let l = 0, r = 0; l < left.length || r < right.length; ) {
+  for (let l = 0, r = 0; l < left.length || r < right.length;) {
     if (l < left.length) {
       const [element, item] = left[l]!
       if (r < right.length && element === right[r]![0]) {

@@ -60,7 +60,7 @@ export class MessageStream<Incoming, Outgoing> {
 
   async #take(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length)
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       const chunk = this.#unread.length > 0 ? this.#unread : await this.#reader.chunk()
       if (chunk === undefined) throw new Error('the other end closed the stream')
       const copied = chunk.copy(bytes, filled)

@@ -30,7 +30,7 @@ const [post, put, patch] = ['POST', 'PUT', 'PATCH'].map(sendAs) as [
 async function firstEvents(response: Response, count: number, between?: () => Promise<unknown>): Promise<Any[]> {
   const reader = response.body!.getReader()
   const seen: Any[] = []
-  for (let text = ''; seen.length < count; ) {
+  for (let text = ''; seen.length < count;) {
     const { done, value } = await reader.read()
     if (done) break
     const lines = (text + Buffer.from(value)).split('\n')

@@ -140,7 +140,7 @@ test('a watch ends with the definition, and the objects are there again with the
     const response = await t.fetch(`${collection}?watch=1&resourceVersion=${t.store.revision}`)
     const reader = response.body!.getReader()
     return async (wanted: string) => {
-      for (let text = ''; ; ) {
+      for (let text = ''; ;) {
         const { done, value } = await reader.read()
         if (done) return 'ended'
         text += Buffer.from(value).toString()

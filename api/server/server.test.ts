@@ -169,7 +169,7 @@ describe('watch', () => {
     const at = ring.end
     await create('for-all')
     const sees = async (reader: (typeof readers)[number]) => {
-      for (let text = ''; !text.includes('for-all'); ) text += Buffer.from((await reader.read()).value!).toString()
+      for (let text = ''; !text.includes('for-all');) text += Buffer.from((await reader.read()).value!).toString()
       await reader.cancel()
     }
     await Promise.all(readers.map(sees))

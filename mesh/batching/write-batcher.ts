@@ -51,7 +51,7 @@ export class WriteBatcher {
 
   /** Resolves when all that was added before is written, whatever is added meanwhile. */
   async flush(): Promise<void> {
-    for (const added = this.#added; this.#written < added && this.failure === undefined; ) {
+    for (const added = this.#added; this.#written < added && this.failure === undefined;) {
       this.writeNow()
       await this.#progress.next()
     }

@@ -15,7 +15,7 @@ export class RateLimit {
   }
 
   async *paced(content: Uint8Array): AsyncGenerator<Uint8Array> {
-    for (let at = 0; at < content.byteLength; ) {
+    for (let at = 0; at < content.byteLength;) {
       const rate = this.#rate() ?? Number.POSITIVE_INFINITY
       const chunk = content.subarray(at, at + Math.min(maxChunkBytes, Math.ceil(rate / 10)))
       const nowMs = performance.now()

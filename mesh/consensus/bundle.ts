@@ -24,7 +24,7 @@ export function decodeBundle(message: Uint8Array): Uint8Array[] {
   if (message[0] !== mark) return [message]
   const bytes = Buffer.from(message.buffer, message.byteOffset, message.byteLength)
   const datagrams: Uint8Array[] = []
-  for (let offset = 1; offset < bytes.byteLength; ) {
+  for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthBytes
     const end = start <= bytes.byteLength ? start + bytes.readUInt32LE(offset) : Number.POSITIVE_INFINITY
     if (end > bytes.byteLength) throw new Damaged(`a bundle of ${bytes.byteLength} bytes is truncated`)

@@ -22,9 +22,7 @@ export interface Put {
 }
 
 export type Operation =
-  | Put
-  | { kind: 'delete'; key: ByteString }
-  | { kind: 'deleteRange'; start: ByteString; end: ByteString }
+  Put | { kind: 'delete'; key: ByteString } | { kind: 'deleteRange'; start: ByteString; end: ByteString }
 
 export interface Entry {
   key: ByteString

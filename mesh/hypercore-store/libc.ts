@@ -37,7 +37,7 @@ function fail(call: string, path: string): never {
 
 /** Writes all of it, however often the kernel stops short. `path` names the file in errors. */
 export function pwriteAll(fd: number, bytes: Uint8Array, position: number, path: string): void {
-  for (let written = 0; written < bytes.byteLength; ) {
+  for (let written = 0; written < bytes.byteLength;) {
     const count = Number(libc.pwrite(fd, ptr(bytes, written), bytes.byteLength - written, position + written))
     if (count <= 0) fail('write', path)
     written += count

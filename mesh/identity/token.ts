@@ -86,7 +86,7 @@ export function parseToken(text: string): JoinToken {
   const dht: string[] = []
   let joinKey: string | undefined
   let role: JoinToken['role']
-  for (let at = keyBytes + secretBytes; at < body.byteLength; ) {
+  for (let at = keyBytes + secretBytes; at < body.byteLength;) {
     const name = kinds[body[at]!]
     const length = body[at + 1]!
     if (body[at] === edgeKind) role = 'edge'

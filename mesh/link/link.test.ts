@@ -38,7 +38,7 @@ class Pair {
   }
 
   settle(): this {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       isBusy = false
       for (const name of ['a', 'b'] as const) {
         for (const effect of this[name].takeEffects()) {

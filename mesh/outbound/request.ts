@@ -50,7 +50,7 @@ export async function request(address: string | URL, options: OutboundRequest): 
     return request(next, { ...options, signal: deadline, maxRedirects: maxRedirects - 1 })
   }
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let sizeBytes = 0, reader = body?.getReader(); reader; ) {
+    for (let sizeBytes = 0, reader = body?.getReader(); reader;) {
       const { done, value } = await step(reader.read())
       if (done) return
       sizeBytes += value.length

@@ -51,7 +51,7 @@ export class WitnessFile {
 
   /** Resolves when all earlier changes are durable. Concurrent callers share their writes. */
   async flush(): Promise<void> {
-    for (const version = this.#version; this.#storedVersion < version; ) {
+    for (const version = this.#version; this.#storedVersion < version;) {
       this.#writing ??= this.#write().finally(() => {
         this.#writing = undefined
       })

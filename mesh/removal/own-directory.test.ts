@@ -124,7 +124,7 @@ test('a file that is renamed between the listing and its removal is still remove
   mkdirSync(tree)
   writeFileSync(join(tree, 'old'), '')
   const steps = removal(own.path, ['tree'])
-  for (let step = steps.next(); !step.done; ) {
+  for (let step = steps.next(); !step.done;) {
     const remove = step.value.kind === 'folder' ? rmdirSync : unlinkSync
     const codes = step.value.paths.map((path) => {
       if (path.toString().endsWith('/old')) renameSync(path, join(tree, 'new'))

@@ -29,7 +29,7 @@ export class OwnDirectory {
   async remove(path: string): Promise<void> {
     const steps = removal(this.path, this.#namesOf(path))
     let turnEndsMs = performance.now() + turnMs
-    for (let step = steps.next([]); !step.done; ) {
+    for (let step = steps.next([]); !step.done;) {
       const { kind, paths } = step.value
       const call = kind === 'files' ? unlink : rmdir
       const codes = await Promise.all(paths.map((path) => call(path).then(() => undefined, codeOf)))
@@ -44,7 +44,7 @@ export class OwnDirectory {
   /** For few and small files: all else waits meanwhile. */
   removeSync(path: string): void {
     const steps = removal(this.path, this.#namesOf(path))
-    for (let step = steps.next([]); !step.done; ) {
+    for (let step = steps.next([]); !step.done;) {
       const call = step.value.kind === 'files' ? unlinkSync : rmdirSync
       step = steps.next(step.value.paths.map((path) => codeFrom(() => call(path))))
     }

@@ -60,7 +60,7 @@ export function decodeRouteMessage(bytes: Uint8Array): NamedAnnouncement | Route
   const message = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (message[0] === announcementMark) return parseAnnouncement(message.toString('utf8', 1))
   const datagrams: RoutedDatagram[] = []
-  for (let offset = 1; message[0] === datagramsMark && offset < message.byteLength; ) {
+  for (let offset = 1; message[0] === datagramsMark && offset < message.byteLength;) {
     const length = message.readUInt32LE(offset + 5)
     const [service, mode, hops] = [services[message[offset]!], modes[message[offset + 1]!], message[offset + 2]!]
     const fromAt = offset + headerBytes

@@ -64,7 +64,7 @@ async function pausesDuring(work: Promise<unknown>): Promise<Pauses> {
   const found: Pauses = { commitMs: 0, loopMs: 0, turnMs: 0, commits: 0 }
   let isDone = false
   const watching = (async () => {
-    for (let last = { atMs: performance.now(), usedMs: usedMs() }; !isDone; ) {
+    for (let last = { atMs: performance.now(), usedMs: usedMs() }; !isDone;) {
       await new Promise((resolve) => setImmediate(resolve))
       const next = { atMs: performance.now(), usedMs: usedMs() }
       found.loopMs = Math.max(found.loopMs, next.atMs - last.atMs)

@@ -95,7 +95,7 @@ export class DatagramSocket {
    * network device cuts: most of what a datagram costs is the way there.
    */
   sendAll(datagrams: readonly Uint8Array[], port: number, host: string): void {
-    for (let index = 0; index < datagrams.length; ) {
+    for (let index = 0; index < datagrams.length;) {
       const count = this.#sendAlike(datagrams, index, port, host)
       if (count === 0) this.send(datagrams[index]!, port, host, 0)
       index += Math.max(1, count)

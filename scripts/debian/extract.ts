@@ -15,7 +15,7 @@ const decompressors: Record<string, (packed: Buffer<ArrayBuffer>) => Uint8Array>
 
 function readData(file: string): Uint8Array {
   const archive = readFileSync(file)
-  for (let at = magicBytes; at + headerBytes <= archive.length; ) {
+  for (let at = magicBytes; at + headerBytes <= archive.length;) {
     const name = archive.toString('latin1', at, at + 16).replace(/\/? *$/, '')
     const sizeBytes = Number(archive.toString('latin1', at + 48, at + 58))
     at += headerBytes

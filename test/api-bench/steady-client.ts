@@ -30,7 +30,7 @@ for (let n = 0; n < 400; n += 20) await Promise.all(Array.from({ length: 20 }, (
 for (const kind of kinds) timesMs[kind] = []
 const asked: Promise<void>[] = []
 const beginMs = performance.now()
-for (let number = 400; performance.now() - beginMs < Number(secondsText) * 1000; ) {
+for (let number = 400; performance.now() - beginMs < Number(secondsText) * 1000;) {
   const due = 400 + Math.floor((performance.now() - beginMs) / 5)
   for (; number < due; number++) asked.push(ask(kinds[number % 4]!, number))
   await Bun.sleep(1)

@@ -85,7 +85,7 @@ async function measureLease(cluster: SiteCluster, idle: Measurement): Promise<vo
   const { site } = idle.sites.findLast(({ role }) => role === 'other site') ?? idle.sites.at(-1)!
   const holder = await LeaseHolder.start(site.servers.at(-1)!, signal)
   const renewFor = async (durationSeconds: number) => {
-    for (const endMs = performance.now() + durationSeconds * 1000; performance.now() < endMs; )
+    for (const endMs = performance.now() + durationSeconds * 1000; performance.now() < endMs;)
       await Promise.all([holder.renew(), rest(leaseIntervalMs / 1000)])
   }
   try {

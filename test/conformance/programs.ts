@@ -64,10 +64,7 @@ export async function prepareConformance(): Promise<boolean> {
 const otherPackages: Record<string, string> = { etcd: 'go.etcd.io/etcd/server/v3', coredns: './coredns' }
 
 export type ProgramName =
-  | 'kubelet'
-  | `kube-${'apiserver' | 'controller-manager' | 'scheduler' | 'proxy'}`
-  | 'etcd'
-  | 'coredns'
+  'kubelet' | `kube-${'apiserver' | 'controller-manager' | 'scheduler' | 'proxy'}` | 'etcd' | 'coredns'
 
 /** A program of a stock cluster, to compare with. The first build needs Go, and takes up to a quarter of an hour on two cores. */
 export async function optimisedProgram(name: ProgramName): Promise<string> {

@@ -77,7 +77,7 @@ export class QuorumCluster {
 
   /** Resolves with a leader in a process of its own, its loops at work. */
   async leader(): Promise<Leading> {
-    for (let asked = 0; ; ) {
+    for (let asked = 0; ;) {
       const { leading } = this.#wires
       if (leading.loopsWork && leading.id !== voterIds[0]) return leading
       if (leading.loopsWork && leading.term > asked) {
@@ -126,7 +126,7 @@ export class QuorumCluster {
 
   /** Asks until `condition` holds. Throws after four times `timeoutMs`: all takes longer over three processes. */
   async until(what: string, condition: () => Promise<boolean>, timeoutMs = patienceMs): Promise<void> {
-    for (const deadlineMs = performance.now() + 4 * timeoutMs; !(await condition()); ) {
+    for (const deadlineMs = performance.now() + 4 * timeoutMs; !(await condition());) {
       if (performance.now() > deadlineMs) throw new Error(`not within ${4 * timeoutMs} ms: ${what}`)
       await Bun.sleep(10)
     }

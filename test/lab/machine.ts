@@ -131,7 +131,7 @@ export class Machine {
 
   /** Runs a script again until it succeeds and prints what is wanted; gives that. Throws with the last answer. */
   async until(script: string, wanted: RegExp, timeoutMs = 900_000): Promise<string> {
-    for (const endMs = performance.now() + timeoutMs; ; ) {
+    for (const endMs = performance.now() + timeoutMs; ;) {
       const startMs = performance.now()
       const { exitCode, stdout } = await this.run(script)
       if (exitCode === 0 && wanted.test(stdout)) return stdout.replace(/\n$/, '')

@@ -64,7 +64,7 @@ export const command: CommandModule<StatusFlags> = {
       context.print(show(status))
       return status.ready && (!flags.strict || isHealthy(status)) ? 0 : 1
     }
-    for (let shown = ''; ; ) {
+    for (let shown = ''; ;) {
       const text = await statusOfNode(target).then(
         (status) => (status === undefined ? noNode() : show(status)),
         // Another node may be restarting.

@@ -45,7 +45,7 @@ export async function removeInTurn(
 ): Promise<string[]> {
   const { membership, waitMs = 20_000 } = handover
   const endMs = performance.now() + waitMs
-  for (let isRemoved = false; !isRemoved; ) {
+  for (let isRemoved = false; !isRemoved;) {
     if (!(await hasEnded(handover, endMs)))
       throw new AdminRefusal(
         'nothing was changed, because a node that was removed earlier still votes: keep its server running, and repeat the command when skein node voters lists only members',

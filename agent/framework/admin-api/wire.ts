@@ -67,7 +67,7 @@ const line = (value: object): Buffer => Buffer.from(`${JSON.stringify(value)}\n`
 export async function* encodeResponse(parts: AsyncGenerator<Part>): AsyncGenerator<Uint8Array> {
   const silent = new Error('no part yet')
   try {
-    for (let next = parts.next(); ; ) {
+    for (let next = parts.next(); ;) {
       const step = await within(heartbeatMs, next, () => silent).catch((error) => {
         if (error !== silent) throw error
       })
@@ -118,7 +118,7 @@ export async function* decodeResponse(read: () => Promise<Uint8Array | undefined
     if (isDone) return
     if (error) throw new ApiError(Number(error.code), '', String(error.message))
     if ('result' in part || 'item' in part || 'hasWritten' in part) yield part
-    for (let left = Math.floor(bytes); left > 0; ) {
+    for (let left = Math.floor(bytes); left > 0;) {
       const chunk = await take(() => left)
       left -= chunk.length
       yield { bytes: chunk }

@@ -18,7 +18,7 @@ const weights = new WeakMap<object, number>()
 export function weightOf(root: object | null | undefined): number {
   if (typeof root !== 'object' || root === null) return 0
   let bytes = weights.get(root) ?? 0
-  for (const left: unknown[] = bytes > 0 ? [] : [root]; left.length > 0; ) {
+  for (const left: unknown[] = bytes > 0 ? [] : [root]; left.length > 0;) {
     const value = left.pop()
     bytes += bytesPerValue
     if (typeof value === 'string') bytes += value.length

@@ -66,7 +66,7 @@ async function read(file: FileHandle, offset: number, sizeBytes: number): Promis
 
 /** The whole file, whatever its position. */
 export async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const bytes = await read(file, offset, maxChunkBytes)
     if (bytes.length === 0) return
     offset += bytes.length

@@ -31,7 +31,7 @@ export function encodeMessage(message: Message): Uint8Array {
 export function decodeMessages(bytes: Uint8Array): Message[] {
   const messages: Message[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  for (let at = 0; at + headerBytes <= bytes.length; ) {
+  for (let at = 0; at + headerBytes <= bytes.length;) {
     const length = view.getUint32(at, true)
     if (length < headerBytes || at + length > bytes.length) break
     messages.push({
@@ -68,7 +68,7 @@ export function encodeAttributes(attributes: Attributes): Uint8Array {
 export function decodeAttributes(bytes: Uint8Array): Map<number, Uint8Array> {
   const attributes = new Map<number, Uint8Array>()
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  for (let at = 0; at + 4 <= bytes.length; ) {
+  for (let at = 0; at + 4 <= bytes.length;) {
     const length = view.getUint16(at, true)
     if (length < 4 || at + length > bytes.length) break
     attributes.set(view.getUint16(at + 2, true) & 0x3fff, bytes.subarray(at + 4, at + length))
@@ -79,7 +79,7 @@ export function decodeAttributes(bytes: Uint8Array): Map<number, Uint8Array> {
 
 /** The first attribute with this number, from the offset `start` on. Faster than `decodeAttributes` in long dumps. */
 export function findAttribute(bytes: Uint8Array | undefined, type: number, start = 0): Uint8Array | undefined {
-  for (let at = start; bytes !== undefined && at + 4 <= bytes.length; ) {
+  for (let at = start; bytes !== undefined && at + 4 <= bytes.length;) {
     const length = bytes[at]! | (bytes[at + 1]! << 8)
     if (length < 4 || at + length > bytes.length) break
     if (((bytes[at + 2]! | (bytes[at + 3]! << 8)) & 0x3fff) === type) return bytes.subarray(at + 4, at + length)

@@ -82,7 +82,7 @@ export function readRangeAges(
 
 /** The payloads of a list of attributes that all have one number. */
 function* listed(bytes: Uint8Array = new Uint8Array()): Generator<Uint8Array> {
-  for (let at = 0; at + 4 <= bytes.length; ) {
+  for (let at = 0; at + 4 <= bytes.length;) {
     const length = bytes[at]! | (bytes[at + 1]! << 8)
     if (length < 4) return
     yield bytes.subarray(at + 4, at + length)

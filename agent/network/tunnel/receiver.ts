@@ -172,7 +172,7 @@ export class Receiver {
     const { buffer } = this.#receiver
     this.#noted = undefined
     let authenticBytes = 0
-    for (let at = 0; at + headerBytes <= size; ) {
+    for (let at = 0; at + headerBytes <= size;) {
       if (buffer[at] !== dataType && authenticBytes > 0) {
         this.#returnToLink(buffer.subarray(at, Math.min(size, at + authenticBytes)))
         at += authenticBytes

@@ -219,7 +219,7 @@ describe('segments', () => {
       const ends = new Set<number>()
       const flights: { segment: Buffer; counter: number; start: number; size: number }[] = []
       let counter = 0
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const payload = stream.subarray(at, at + 1 + random(60_000))
         const segments = segmentsOf(tcpPacket(payload, gsoSize, version, (base + at) >>> 0))
         for (const [index, segment] of segments.entries()) {

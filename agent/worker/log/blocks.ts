@@ -25,7 +25,7 @@ export async function writeBlocks(source: FileHandle, start: number, end: number
   await using target = await open(path, 'w', 0o600)
   const buffer = Buffer.allocUnsafeSlow(Math.min(blockBytes, end - start))
   let writtenBytes = 0
-  for (let position = start; position < end; ) {
+  for (let position = start; position < end;) {
     const { bytesRead } = await source.read(buffer, 0, Math.min(buffer.length, end - position), position)
     if (bytesRead === 0) throw new Error('the log was truncated while it was compressed')
     const length = buffer.lastIndexOf(newline, bytesRead - 1) + 1 || bytesRead
@@ -49,7 +49,7 @@ export function blocksFromEnd(handle: FileHandle, file: LogFile, floor: number, 
 }
 
 async function* plainBlocks(handle: FileHandle, size: number, floor: number, buffer: Buffer): AsyncGenerator<Block> {
-  for (let end = size; end > floor; ) {
+  for (let end = size; end > floor;) {
     const start = Math.max(floor, end - blockBytes)
     const { bytesRead } = await handle.read(buffer, 0, end - start, start)
     const bytes = buffer.subarray(0, bytesRead)
@@ -70,7 +70,7 @@ async function* compressedBlocks(
   let position = (await handle.stat()).size - trailerBytes
   if (position <= 0) throw damaged()
   await handle.read(buffer, 0, trailerBytes, position)
-  for (let end = size; position > 0 && end > floor; ) {
+  for (let end = size; position > 0 && end > floor;) {
     const [frameBytes, length] = [buffer.readUInt32LE(8), buffer.readUInt32LE(12)]
     const isPlausible = frameBytes <= Math.min(position, buffer.length - trailerBytes) && length <= blockBytes
     if (buffer.readUInt32LE(0) !== skippableMagic || !isPlausible) throw damaged()

@@ -34,7 +34,7 @@ export function filesToFree<File extends StoredFile>(
     amount: own.reduce((sum, file) => sum + amountOf(file), 0),
   }))
   const chosen: File[] = []
-  for (let freed = 0; freed < needed && chosen.length < files.length; ) {
+  for (let freed = 0; freed < needed && chosen.length < files.length;) {
     const largest = namespaces.reduce((a, b) => (b.amount > a.amount || a.newestFirst.length === 0 ? b : a))
     const file = largest.newestFirst.pop()!
     largest.amount -= amountOf(file)

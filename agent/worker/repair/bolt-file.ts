@@ -94,7 +94,7 @@ export function findBoltDamage(read: ReadAt): string | undefined {
   try {
     if (meta.freelist !== noFreelist && readPage(read, meta, id).readUInt16LE(8) !== freelistFlag) return `page ${id}`
     const seen = new Set<number>()
-    for (const waiting = [meta.root]; waiting.length > 0; ) {
+    for (const waiting = [meta.root]; waiting.length > 0;) {
       id = waiting.pop()!
       if (seen.has(id)) return `page ${id}`
       seen.add(id)

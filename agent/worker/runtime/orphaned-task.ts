@@ -10,7 +10,7 @@ const timeoutMs = 10_000
  * containerd's own API.
  */
 export async function removeWithTask(connection: RuntimeConnection, remove: () => Promise<unknown>): Promise<void> {
-  for (const ended = new Set<string>(); ; ) {
+  for (const ended = new Set<string>(); ;) {
     try {
       await remove()
       return

@@ -30,7 +30,7 @@ const divertMs = 2000
 export const leaveMs: number = 2 * writeMs + replaceMs + divertMs
 
 export async function waitUntil(isDone: () => boolean, limitMs: number, everyMs = 100): Promise<void> {
-  for (const endMs = performance.now() + limitMs; !isDone() && performance.now() < endMs; ) await Bun.sleep(everyMs)
+  for (const endMs = performance.now() + limitMs; !isDone() && performance.now() < endMs;) await Bun.sleep(everyMs)
 }
 
 /** Deletes the pods that can move, and makes the others unready. No container is stopped meanwhile. */

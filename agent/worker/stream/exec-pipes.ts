@@ -75,7 +75,7 @@ export class ExecPipes {
    */
   async drain(askShim: () => Promise<unknown>): Promise<void> {
     const ended = Promise.all(this.#outputs.map((output) => output.ended)).then(() => true)
-    for (let checks = 0; checks < silentChecks; ) {
+    for (let checks = 0; checks < silentChecks;) {
       const reads = this.#outputs.map((output) => output.pendingRead)
       if (await Promise.race([ended, Bun.sleep(silenceCheckMs)])) return
       if (await Promise.race([ended, askShim().then(() => false)])) return

@@ -127,7 +127,7 @@ async function superviseCommand(
  */
 async function waitForExit({ tasks }: RuntimeConnection, ids: ExecRecord['ids']): Promise<number> {
   const headers = containerdHeaders
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const stale = new AbortController()
     const check = setInterval(async () => {
       const state = await tasks.get(ids, { headers, timeoutMs: waitCheckMs }).catch(() => undefined)

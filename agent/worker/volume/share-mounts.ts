@@ -74,7 +74,7 @@ export class ShareMounts {
     // Each pod gets a filesystem of its own in the kernel, so that `abortIfSilent` spares the others.
     const own = ['nosharecache', 'nodev', ...given.filter((one) => one.startsWith('no')), readOnly ? 'ro' : 'rw']
     const path = this.#targetOf(uid, name)
-    for (const endMs = performance.now() + mountPatienceMs; !this.has(uid, name); ) {
+    for (const endMs = performance.now() + mountPatienceMs; !this.has(uid, name);) {
       if (!this.provider) throw new SetupError(`volume ${name} is not available on this node yet`, 'waiting')
       const source = await this.provider.sourceOf(name)
       try {

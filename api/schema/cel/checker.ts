@@ -51,8 +51,7 @@ export interface CheckedTree {
 
 /** `names`: the variables that it uses. */
 export type Checked =
-  | { type: CelType; names: ReadonlySet<string>; tree: CheckedTree; error?: undefined }
-  | { error: string }
+  { type: CelType; names: ReadonlySet<string>; tree: CheckedTree; error?: undefined } | { error: string }
 
 export function checkCel(source: string, scope: CelScope): Checked {
   try {

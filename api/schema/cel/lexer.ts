@@ -124,7 +124,7 @@ const simple: Record<string, string> = {
 function unescaped(content: string, at: number, isBytes: boolean): (string | number)[] {
   const parts: (string | number)[] = []
   const escaped = /\\(?:([abfnrtv"'\\?`])|[xX]([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2}))/y
-  for (let i = 0; i < content.length; ) {
+  for (let i = 0; i < content.length;) {
     const next = content.indexOf('\\', i)
     if (next !== i) {
       parts.push(content.slice(i, next < 0 ? undefined : next))

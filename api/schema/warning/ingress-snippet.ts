@@ -36,7 +36,7 @@ const privatePath = /admin|metrics|actuator|internal|private|debug|console|manag
 
 /** Words, quoted strings with their quotes, and each of `;{}`. Comments are left out. */
 export function* nginxTokens(text: string): Generator<string> {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const first = text[at]!
     let end = at + 1
     if (first === '#') while (end < text.length && text[end] !== '\n') end++

@@ -7,7 +7,7 @@ const luck = new Random(1)
 
 /** Pieces as a socket may give them. */
 function* pieces(bytes: Buffer): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + luck.integer(1, luck.chance(0.5) ? 4 : 200))
     yield Buffer.from(bytes.subarray(at, end))
     at = end
@@ -17,7 +17,7 @@ function* pieces(bytes: Buffer): Generator<Buffer> {
 /** The bodies of the answers, each as its head says that it is delimited. */
 function bodies(text: string): string[] {
   const found: string[] = []
-  for (let rest = text; rest !== ''; ) {
+  for (let rest = text; rest !== '';) {
     const end = rest.indexOf('\r\n\r\n')
     const head = rest.slice(0, end)
     rest = rest.slice(end + 4)

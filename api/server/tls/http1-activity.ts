@@ -26,7 +26,7 @@ class MessageScanner {
   constructor(private readonly events: MessageEvents) {}
 
   scan(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#state === 'body' || this.#state === 'chunk') {
         const skipped = Math.min(this.#left, chunk.length - at)
         at += skipped

@@ -23,7 +23,7 @@ class FrameScanner {
 
   scan(chunk: Buffer): void {
     const head = this.#head
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#left > 0) {
         const skipped = Math.min(this.#left, chunk.length - at)
         at += skipped

@@ -15,7 +15,7 @@ const acknowledged = openSync(join(directory, 'ACKNOWLEDGED'), 'w')
 const found = Number((await store.get('number')) ?? 0)
 if (found > 0) ftruncateSync(acknowledged, found)
 const random = new Random(found + 1)
-for (let number = found + 1; number <= Number(count); ) {
+for (let number = found + 1; number <= Number(count);) {
   const writes: Promise<void>[] = []
   for (let atOnce = random.chance(1 / 3) ? 5 : 1; atOnce > 0 && number <= Number(count); atOnce--, number++) {
     const own = number

@@ -13,7 +13,7 @@ const kinds = [undefined, 'write', 'sync', 'truncate', 'rename'] as const
 /** Reads what test/shim.c recorded. */
 export function decodeRecording(bytes: Buffer): Call[] {
   const calls: Call[] = []
-  for (let at = 0; at + 20 <= bytes.byteLength; ) {
+  for (let at = 0; at + 20 <= bytes.byteLength;) {
     const pathLength = bytes.readUInt32LE(at + 4)
     const dataLength = bytes.readUInt32LE(at + 16)
     const pathAt = at + 20
@@ -47,7 +47,7 @@ class Content {
         if (random.next() < keptShare) bytes = change(bytes, call)
         continue
       }
-      for (let start = 0; start < call.data.byteLength; ) {
+      for (let start = 0; start < call.data.byteLength;) {
         const end = Math.min(call.data.byteLength, start + 4096 - ((call.offset + start) % 4096))
         const torn = random.chance(1 / 8) ? start + Math.floor(random.below(end - start) / 512) * 512 : end
         const data = call.data.subarray(start, torn)

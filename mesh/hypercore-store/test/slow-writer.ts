@@ -19,7 +19,7 @@ const watch = setInterval(() => {
 }, 1)
 const order: number[] = []
 beforeMs = performance.now()
-for (let number = 2; number <= Number(count); ) {
+for (let number = 2; number <= Number(count);) {
   const writes: Promise<void>[] = []
   for (let atOnce = 4; atOnce > 0; atOnce--, number++) {
     const own = number

@@ -27,7 +27,7 @@ function failingDials(isAbsent = false) {
   )
   /** Returns the last delay between two dials, in seconds. */
   const pass = (ms: number): number => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += 1000
       jest.advanceTimersByTime(1000)
     }

@@ -19,8 +19,7 @@ const minPassedBytes = 8 * 1024
 
 /** Where a circuit goes on from a channel: it ends here, or goes on with another peer. */
 type End =
-  | { stream: CircuitStream }
-  | { neighbour: Neighbour; circuit: number; budgetBytes: number; windowBytes: number }
+  { stream: CircuitStream } | { neighbour: Neighbour; circuit: number; budgetBytes: number; windowBytes: number }
 
 /** A peer that a link exists with, and the circuits through it. */
 interface Neighbour {

@@ -117,7 +117,7 @@ const commands: Record<string, (options: Command) => unknown> = {
   async bulk({ node, bytes }) {
     const { bulk, sentHash } = nodes[node]!
     const channel = await bulk.opened
-    for (let sent = 0; sent < bytes; ) {
+    for (let sent = 0; sent < bytes;) {
       const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - sent), sent / chunkBytes)
       sent += chunk.length
       sentHash.update(chunk)

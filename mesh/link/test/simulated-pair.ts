@@ -97,7 +97,7 @@ export class SimulatedPair {
     const { link } = end
     const isAll = this.#options.transport === 'udx'
     this.#run(end, other)
-    for (let frame = link.take({ bytes: 0, isAll }, this.nowMs); frame; ) {
+    for (let frame = link.take({ bytes: 0, isAll }, this.nowMs); frame;) {
       this.#write(end, other, link.active!.id, frame, link.acknowledgement)
       frame = link.take({ bytes: 0, isAll }, this.nowMs)
     }

@@ -29,7 +29,7 @@ export function withLength(bytes: Uint8Array): Uint8Array[] {
 /** The complete frames, and the bytes after them. `neededBytes` is how long `rest` must be to hold another frame. */
 export function splitFrames(bytes: Buffer): { parts: Buffer[]; rest: Buffer; neededBytes: number } {
   const parts: Buffer[] = []
-  for (let rest = bytes; ; ) {
+  for (let rest = bytes; ;) {
     const neededBytes = lengthBytes + (rest.byteLength < lengthBytes ? 0 : rest.readUInt32LE())
     if (neededBytes > maxBatchBytes) throw new Damaged(`a batch of operations has ${neededBytes} bytes`)
     if (rest.byteLength < neededBytes) return { parts, rest, neededBytes }

@@ -53,7 +53,7 @@ export class TreePruning {
     const bitfield = bitfieldOf(this.#core)
     let write = treeWriteOf(this.#core)
     let removals = 0
-    for (let block = first; block < end; ) {
+    for (let block = first; block < end;) {
       if (bitfield.get(block)) {
         block = bitfield.firstUnset(block)
         continue

@@ -84,7 +84,7 @@ export class Proposer {
 
   async #proposeUntil(payload: Uint8Array, deadlineMs: number): Promise<void> {
     const refusers = new Set<NodeId>()
-    for (let isUnknown = false; ; ) {
+    for (let isUnknown = false; ;) {
       // Once a leader may have taken it nobody is told that nothing was written: they would write it again.
       if (!isUnknown) this.#options.assertOpen()
       else if (this.#isClosed()) throw mayBeCommitted()

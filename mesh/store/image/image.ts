@@ -68,9 +68,9 @@ export async function* imageSections(
 }
 
 async function* entrySections(entries: readonly StateEntry[]): AsyncGenerator<Section> {
-  for (let next = 0; next < entries.length; ) {
+  for (let next = 0; next < entries.length;) {
     const rows: ImageRow[] = []
-    for (let sizeBytes = 0; next < entries.length && rows.length < pageRows && sizeBytes < pageBytes; ) {
+    for (let sizeBytes = 0; next < entries.length && rows.length < pageRows && sizeBytes < pageBytes;) {
       const { key, value, revision, created, expiresMs } = entries[next++]!
       // A copy, because the encoder would give the state's own value a permanent ArrayBuffer.
       rows.push([key, new Uint8Array(value), revision, created, expiresMs])

@@ -79,7 +79,7 @@ export class BlockClearing {
 
   async #findMoved(matches: (payload: Uint8Array) => boolean): Promise<Address[]> {
     const found: Address[] = []
-    for (let first = 0; ; ) {
+    for (let first = 0; ;) {
       const page = await this.#view.usage('movedBetween', first, Number.MAX_SAFE_INTEGER, pageRows)
       for (const { address, payload } of page) if (matches(payload)) found.push(address)
       if (page.length < pageRows) return found

@@ -54,7 +54,7 @@ interface Version {
 async function newestRows(view: View, revision: Revision, bounds: RecentEventsBounds): Promise<TransactionRow[]> {
   const rows: TransactionRow[] = []
   let sizeBytes = 0
-  for (let before = revision + 1; ; ) {
+  for (let before = revision + 1; ;) {
     const page = await view.newestTransactions(before, pageRows)
     for (const row of page) {
       sizeBytes += row.sizeBytes

@@ -291,7 +291,7 @@ export class ReplicatedStore implements Store {
   }
 
   async #deliver(blocks: CommittedBlock[]): Promise<void> {
-    for (const remaining = blocks.toReversed(); remaining.length > 0; ) {
+    for (const remaining = blocks.toReversed(); remaining.length > 0;) {
       try {
         await this.#applySome(remaining)
       } catch (error) {
@@ -306,7 +306,7 @@ export class ReplicatedStore implements Store {
   /** Takes blocks from the end of the list. */
   #applySome(remaining: CommittedBlock[]): Promise<void> {
     const beginMs = this.#options.clock.monotonicMs()
-    for (const until = this.revision + revisionsPerTurn; remaining.length > 0 && this.revision < until; ) {
+    for (const until = this.revision + revisionsPerTurn; remaining.length > 0 && this.revision < until;) {
       const block = remaining.pop()!
       const checkpoint = this.#checkpoints.before(block.index, block.timeMs, this.#state.checksum)
       if (checkpoint !== undefined) this.#options.checkpointReached?.(checkpoint)

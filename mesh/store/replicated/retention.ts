@@ -140,7 +140,7 @@ export class Retention {
 
   async #prune(beforeMs: number): Promise<void> {
     let skipped = 0
-    for (let isDone = false; !isDone && !this.#ending; ) {
+    for (let isDone = false; !isDone && !this.#ending;) {
       const slice = await this.#view.pruneTransients(beforeMs, skipped, sliceRows)
       skipped = slice.skipped
       isDone = slice.isDone
@@ -151,7 +151,7 @@ export class Retention {
   async #clear(nowMs: number): Promise<void> {
     const { transientMs, durableMs } = this.#limits
     const ages = { transientBeforeMs: nowMs - transientMs, durableBeforeMs: nowMs - durableMs }
-    for (let after: Address | undefined = -1; after !== undefined && !this.#ending; ) {
+    for (let after: Address | undefined = -1; after !== undefined && !this.#ending;) {
       const plan: ClearingPlan & { next?: Address } = await this.#view.usage('planClearing', after, ages, clearedAtOnce)
       await this.#clearing.clear(plan)
       after = plan.next

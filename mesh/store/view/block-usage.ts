@@ -54,7 +54,7 @@ export class BlockUsage {
     }
     const plan: ClearingPlan = { dropped: [], survivors: [] }
     let next = after
-    for (let seen = 0; seen < limit; ) {
+    for (let seen = 0; seen < limit;) {
       const dead = nextDead.get(next, transientBeforeMs)
       if (dead === null) return plan
       const rows = this.#usageAround(dead.address)

@@ -40,7 +40,7 @@ export function newestChanges(
   let { after, before } = between
   let found = ofKey.all(range.to, after, before, limit)
   // Downwards: names that count up have their newest last, and what is older than those need not be fetched.
-  for (let upper = range.to; upper !== range.from; ) {
+  for (let upper = range.to; upper !== range.from;) {
     const edge = edgeOf.get(range.from, upper)?.key ?? range.from
     found.push(...ofStretch.all(edge, upper, after, before, limit), ...ofKey.all(edge, after, before, limit))
     if (found.length >= 2 * limit) {

@@ -109,7 +109,7 @@ export class ViewOperations {
   prefixesBelow(prefix: string, parts: number): string[] {
     const next = this.#database.query('SELECT key FROM changes WHERE key>=? ORDER BY key LIMIT 1')
     const found: string[] = []
-    for (let from = prefix; ; ) {
+    for (let from = prefix; ;) {
       const key = (next.get(from) as { key: string } | null)?.key
       if (!key?.startsWith(prefix)) return found
       const end = endOfParts(key, prefix.length, parts)

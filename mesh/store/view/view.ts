@@ -65,7 +65,7 @@ export class View {
   /** The entries whose values are stored in the view. */
   async *entries(): AsyncGenerator<StateEntry[]> {
     const pageAfter = (key: string | null) => this.#calls.call<EntryPage>('entriesAfter', key, pageRows)
-    for (let coming: Promise<EntryPage> | undefined = pageAfter(null); coming; ) {
+    for (let coming: Promise<EntryPage> | undefined = pageAfter(null); coming;) {
       const { rows, values }: EntryPage = await coming
       // The thread reads on meanwhile. If that fails, it is heard of in its turn.
       coming = rows.length < pageRows ? undefined : pageAfter(rows.at(-1)!.key)
@@ -80,7 +80,7 @@ export class View {
 
   /** The other entries. */
   async *references(): AsyncGenerator<ReferenceRow[]> {
-    for (let after: string | null = null; ; ) {
+    for (let after: string | null = null; ;) {
       const rows: ReferenceRow[] = await this.#calls.call('referencesAfter', after, pageRows)
       yield rows
       if (rows.length < pageRows) return

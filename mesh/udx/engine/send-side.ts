@@ -340,7 +340,7 @@ export class SendSide {
     this.#recoverySeq = this.next
     this.timer.endTailProbe()
     const oldMs = this.#loss.rttMs + this.roundTrip.smoothedMs / 4
-    for (let packet = this.flight.first; packet !== undefined; ) {
+    for (let packet = this.flight.first; packet !== undefined;) {
       const { next } = packet
       if (packet === first || nowMs - packet.sentAtMs >= oldMs) this.#markLost(packet)
       packet = next

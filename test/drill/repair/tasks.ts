@@ -21,5 +21,5 @@ export async function advance({ tasks }: World): Promise<boolean> {
 
 /** Works on the procedures for a while, so that they overlap with the round's other steps. */
 export async function begin(world: World): Promise<void> {
-  for (const endMs = Date.now() + 15_000; !(await advance(world)) && Date.now() < endMs; ) await world.sleep(3000)
+  for (const endMs = Date.now() + 15_000; !(await advance(world)) && Date.now() < endMs;) await world.sleep(3000)
 }

@@ -60,7 +60,7 @@ async function useArbiter({ shop }: ProtectedTill, { arbiter }: RealScene): Prom
 /** Gives a failover the time to happen, also where none is expected. */
 async function watch({ customers }: ProtectedTill, before: Sale, expected: Result): Promise<void> {
   const waitFor = async (limitMs: number, holds: () => boolean): Promise<void> => {
-    for (const endMs = Date.now() + limitMs; Date.now() < endMs && !holds(); ) await Bun.sleep(50)
+    for (const endMs = Date.now() + limitMs; Date.now() < endMs && !holds();) await Bun.sleep(50)
   }
   const moves = ['moves', 'fails over', 'two writers'].includes(expected)
   await waitFor(moves ? recoveryMs : failoverMs, () => customers.isServed && customers.last.node !== before.node)

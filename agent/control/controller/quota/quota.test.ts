@@ -97,7 +97,7 @@ test('what comes and goes on three nodes is never more than the quota, and all o
   })()
   const comeAndGo = async (node: TestServer, name: string) => {
     const own = node.client.resource(configmaps, 'churn')
-    for (let round = 0; round < 5; ) {
+    for (let round = 0; round < 5;) {
       const why = await messageOf(own.create({ metadata: { name } }))
       if (why === 'nothing was refused') {
         await own.delete(name)

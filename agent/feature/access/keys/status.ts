@@ -49,7 +49,7 @@ export async function* phases(
   const unwatch = membership.onChange(notify)
   signal.addEventListener('abort', notify)
   try {
-    for (let last: RotationPhase | undefined; !signal.aborted && last !== 'complete'; ) {
+    for (let last: RotationPhase | undefined; !signal.aborted && last !== 'complete';) {
       const rotation = rotationOf(membership)
       if (rotation && rotation.phase !== last && hasConfirmed(membership, mesh.links.self, rotation)) {
         last = rotation.phase

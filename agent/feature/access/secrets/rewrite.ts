@@ -41,7 +41,7 @@ export async function rewriteSecrets(options: RewriteOptions): Promise<boolean> 
 async function rewriteAll(keys: string[], { store, cipher, writer, mayContinue }: RewriteOptions): Promise<void> {
   while (keys.length > 0 && mayContinue()) {
     const batch: { key: string; value: Uint8Array; revision: number }[] = []
-    for (let sizeBytes = 0; sizeBytes < batchBytes && keys.length > 0; ) {
+    for (let sizeBytes = 0; sizeBytes < batchBytes && keys.length > 0;) {
       const entry = await store.get(keys.pop()!)
       if (entry === undefined || keyNumberOf(entry.value) >= cipher.keys.activeNumber()) continue
       batch.push({ ...entry, value: cipher.encrypt(entry.key, cipher.decrypt(entry.key, entry.value)) })

@@ -138,7 +138,7 @@ async function runOnPeer(peers: Peers, node: string, task: ImageTask): Promise<T
 }
 
 async function* withHeartbeats(running: Promise<TaskResult>): AsyncGenerator<Uint8Array> {
-  for (let result: TaskResult | undefined; result === undefined; ) {
+  for (let result: TaskResult | undefined; result === undefined;) {
     result = await within(heartbeatMs, running, () => new Error('still running')).catch(() => undefined)
     yield Buffer.from(result ? JSON.stringify(result) : ' ')
   }

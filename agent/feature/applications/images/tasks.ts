@@ -99,7 +99,7 @@ export class ImageTasks {
 
   async #pullInHours(pull: Pull, signal: AbortSignal): Promise<void> {
     const { bulk } = this.#options
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       await bulk.waitForHours(signal)
       signal.throwIfAborted()
       try {

@@ -25,7 +25,7 @@ export async function resolveTrusted(
   const names = namesOf(path)
   let directory = from
   let risk: string | undefined
-  for (let links = 0; links <= maxLinks; ) {
+  for (let links = 0; links <= maxLinks;) {
     const name = names.shift() ?? '.'
     const entry = join(directory, name)
     const isLast = names.length === 0

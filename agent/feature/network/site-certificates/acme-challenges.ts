@@ -49,7 +49,7 @@ export function publisher({ client, linkedAddresses }: CertificateOptions, signa
 
 async function untilAnswered(host: string, [token, answer]: [string, string], signal: AbortSignal): Promise<void> {
   const url = `http://${host.includes(':') ? `[${host}]` : host}/.well-known/acme-challenge/${token}`
-  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + patienceMs; performance.now() < endMs;) {
     await sleep(500, undefined, { signal })
     const response = request(url, { timeoutMs: 2000, maxBytes: 4096, isDirect: true, keepalive: false })
     if ((await response.then(({ body }) => text(body)).catch(() => '')).trim() === answer) return

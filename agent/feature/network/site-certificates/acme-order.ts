@@ -144,7 +144,7 @@ async function settled<T extends { status: string }>(
   signal: AbortSignal,
   waiting = ['pending', 'processing'],
 ): Promise<Partial<T>> {
-  for (const endMs = performance.now() + patienceMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + patienceMs; performance.now() < endMs;) {
     const { text, retryAfterMs } = await account.post(url)
     const read = parsed<T>(text)
     if (!waiting.includes(read.status ?? '')) return read

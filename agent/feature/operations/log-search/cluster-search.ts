@@ -68,7 +68,7 @@ export class ClusterSearch {
   }
 
   async *#follow(signal: AbortSignal): AsyncGenerator<LogBatch> {
-    for (let retryAtMs = performance.now() + retryMs; !signal.aborted; ) {
+    for (let retryAtMs = performance.now() + retryMs; !signal.aborted;) {
       if (this.#waiting.isEmpty && this.#notices.size === 0) await this.#changed.next(retryAtMs - performance.now())
       if (performance.now() >= retryAtMs) {
         retryAtMs = performance.now() + retryMs

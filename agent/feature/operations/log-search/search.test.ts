@@ -57,7 +57,7 @@ test('pages return each line of all nodes, pods, restarts and rotated files once
   renameSync(file, `${file}.20260101-000000`)
   nodes.b.write(webPod('web-2'), part(3), 1)
   const found: string[][] = []
-  for (let untilUs: number | undefined = startUs + all.length; untilUs !== undefined; ) {
+  for (let untilUs: number | undefined = startUs + all.length; untilUs !== undefined;) {
     const page = await search(nodes, query({ workload: 'web', untilUs, tail: found.length % 2 ? 700 : 5000 }))
     expect(textsOf(page).join('').length).toBeLessThan(2 ** 20)
     found.unshift(textsOf(page))

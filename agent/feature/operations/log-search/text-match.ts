@@ -27,7 +27,7 @@ export const soughtBytes = (text: string): Buffer => Buffer.from(foldCase(Buffer
 export function matchingLines(lines: Buffer, sought: Buffer): number[] {
   const bytes = sought.length === 0 ? lines : foldCase(lines)
   const starts: number[] = []
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const found = bytes.indexOf(sought, from)
     if (found < 0) break
     const start = found === from ? from : bytes.lastIndexOf(newline, found - 1) + 1

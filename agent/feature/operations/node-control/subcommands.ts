@@ -81,7 +81,7 @@ const restart: Subcommand<RunningNodeFlags & { force?: boolean; wait?: boolean }
     const node = target.remote?.node ?? 'this node'
     const { startedAt } = await askNode(target, restartCall, { force: flags.force })
     if (flags.wait === false) return printResult(context, { ready: false }, `${node} is restarting`)
-    for (const endMs = performance.now() + maxRestartMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + maxRestartMs; performance.now() < endMs;) {
       await Bun.sleep(3000)
       // The connection may go through the node that restarts.
       const status = await askNode(target, nodeStatusCall).catch(() => undefined)

@@ -153,7 +153,7 @@ export function exists(request: Promise<unknown>): Promise<boolean> {
 
 export async function* readAndClose(file: FileHandle, start: number, end = Infinity): AsyncGenerator<Uint8Array> {
   try {
-    for (let position = start; position < end; ) {
+    for (let position = start; position < end;) {
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, end - position))
       const { bytesRead } = await file.read(buffer, 0, buffer.length, position)
       if (bytesRead === 0) return

@@ -43,7 +43,7 @@ export function requestedKey(der: Buffer): KeyObject | string {
 function childrenOf(value: Buffer): Buffer[] {
   const content = contentOf(value)
   const children: Buffer[] = []
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const { start, length } = headOf(content, at)
     children.push(content.subarray(at, start + length))
     at = start + length

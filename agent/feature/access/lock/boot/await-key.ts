@@ -29,7 +29,7 @@ export async function awaitDiskKey(root: string, header: Header, waiting: Waitin
   const request = { node: header.node, signal, log }
   const keepTrying = async (slot: Slot | InterimSlot) => {
     const keys = bootKeysOf('bootSeed' in slot ? slot : header)
-    for (const backoff = new Backoff(retries[slot.method] ?? everySecond); ; ) {
+    for (const backoff = new Backoff(retries[slot.method] ?? everySecond); ;) {
       try {
         return {
           by: slot.method,

@@ -32,7 +32,7 @@ async function overwrite(path: Buffer, zeros: Buffer, signal: AbortSignal): Prom
   })
   if (file === undefined) return
   for (let offset = nextData(file.fd, 0); offset < stats.size; offset = nextData(file.fd, offset)) {
-    for (const end = nextHole(file.fd, offset) ?? stats.size; offset < end; ) {
+    for (const end = nextHole(file.fd, offset) ?? stats.size; offset < end;) {
       signal.throwIfAborted()
       offset += (await file.write(zeros, 0, Math.min(zeros.length, end - offset), offset)).bytesWritten
     }

@@ -70,7 +70,7 @@ export async function verifyCopy(
 
 async function fillHoles(file: FileHandle, size: number, zeros: Buffer, signal: AbortSignal): Promise<void> {
   for (let offset = 0; offset < size; offset = nextHole(file.fd, offset) ?? size) {
-    for (const end = Math.min(nextData(file.fd, offset), size); offset < end; ) {
+    for (const end = Math.min(nextData(file.fd, offset), size); offset < end;) {
       signal.throwIfAborted()
       offset += (await file.write(zeros, 0, Math.min(zeros.length, end - offset), offset)).bytesWritten
     }

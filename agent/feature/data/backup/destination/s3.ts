@@ -82,7 +82,7 @@ async function* partsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
   const part = Buffer.allocUnsafe(partBytes)
   let filled = 0
   for await (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + partBytes - filled)
       part.set(piece, filled)
       at += piece.length

@@ -116,7 +116,7 @@ function filesOf(sftp: SFTPWrapper, folder: string): Destination {
     async *read(name, { start, end } = { start: 0, end: Number.POSITIVE_INFINITY }) {
       const handle = await call<Buffer>((done) => sftp.open(pathOf(name), 'r', done))
       try {
-        for (let at = start; at < end; ) {
+        for (let at = start; at < end;) {
           const buffer = Buffer.alloc(Math.min(readBytes, end - at))
           const count = await call<number>((done) => sftp.read(handle, buffer, 0, buffer.length, at, done))
           if (count === 0) return

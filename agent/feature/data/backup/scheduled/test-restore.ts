@@ -48,7 +48,7 @@ export async function testRestore(
 
 async function compare(store: Cluster['store'], hashes: Map<string, bigint>, revision: number): Promise<number> {
   let compared = 0
-  for (let from: string | undefined = ''; from !== undefined; ) {
+  for (let from: string | undefined = ''; from !== undefined;) {
     const { entries, next, revision: applied } = await store.list('', { from, limit: 500 })
     // Another node's snapshot can arrive before its last writes do.
     if (applied < revision) return 0

@@ -31,7 +31,7 @@ export class ApiHistory implements History {
     const path = await this.#listPath(request)
     const operations: LoggedOperation[] = []
     let revision: string | undefined
-    for (let next = ''; ; ) {
+    for (let next = ''; ;) {
       const { items, metadata } = await this.#json<OperationList>(
         `${path}&limit=${request.limit - operations.length}&continue=${next}`,
       )

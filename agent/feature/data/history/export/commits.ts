@@ -45,7 +45,7 @@ export async function* exported(
       }
     }
   }
-  for (let after = begin; after < end; ) {
+  for (let after = begin; after < end;) {
     const places = (await past.after(after, readAtOnce)).filter(({ revision }) => revision <= end)
     for (const operation of await Promise.all(places.map((place) => past.read(place)))) {
       if (operation === undefined) missing++

@@ -110,7 +110,7 @@ test('page by page all is told, with bounds on lines and on what is read', async
     [1, 40],
   ] as const) {
     const told: number[] = []
-    for (let before: number | undefined = 201; before !== undefined; ) {
+    for (let before: number | undefined = 201; before !== undefined;) {
       const { operations, goOnBefore } = await ask(history, { before, limit }, maxRead)
       expect(operations.length).toBeLessThanOrEqual(limit)
       told.push(...operations.map(({ revision }) => revision))

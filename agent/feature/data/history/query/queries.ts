@@ -66,7 +66,7 @@ export async function* followOperations(
   after: Revision,
   signal: AbortSignal,
 ): AsyncGenerator<{ operations: LoggedOperation[]; revision: Revision }> {
-  for (let seen = after; !signal.aborted; ) {
+  for (let seen = after; !signal.aborted;) {
     const inquiry = inquire()
     const { store } = inquiry
     const revision = Math.min(store.revision, seen + maxReadOperations - 2)

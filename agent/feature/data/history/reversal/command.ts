@@ -49,7 +49,7 @@ export async function* othersOfCommand(
   const page = 8 * readAtOnce
   for (const next of [(from: Revision) => past.before(from, page), (from: Revision) => past.after(from, page)]) {
     let lastMs = operation.timeMs
-    for (let others = 0, from = operation.revision; others < maxOthers; ) {
+    for (let others = 0, from = operation.revision; others < maxOthers;) {
       const places = (await next(from)).filter(({ timeMs }) => Math.abs(timeMs - lastMs) <= maxPauseMs)
       if (places.length === 0) break
       from = places.at(-1)!.revision

@@ -37,7 +37,7 @@ export const jobSelection: Path[] = ['controller-uid', 'batch.kubernetes.io/cont
 export function createDependents(plan: Plan, gone: Map<string, ApiObject>): void {
   const uids = new Set([...plan.steps.values()].flatMap(({ now, wanted }) => (now ? [] : wanted!.metadata.uid)))
   for (const { metadata } of plan.terminating.values()) uids.add(metadata.uid)
-  for (let size = 0; size !== uids.size; ) {
+  for (let size = 0; size !== uids.size;) {
     size = uids.size
     for (const [key, object] of gone) {
       if (!object.metadata.ownerReferences?.some(({ uid }) => uids.has(uid))) continue

@@ -174,7 +174,7 @@ export class VolumeCluster {
 
   /** Waits until no controller has anything left to do, and then writes a file into each volume. */
   async settle(): Promise<void> {
-    for (let count = -1; count !== this.past.operations.length || (await this.#isProvisionerBusy()); ) {
+    for (let count = -1; count !== this.past.operations.length || (await this.#isProvisionerBusy());) {
       count = this.past.operations.length
       await this.#runOperator()
       await new Promise((resolve) => setTimeout(resolve, quietMs))

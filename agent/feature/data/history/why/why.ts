@@ -72,7 +72,7 @@ async function sentencesOf(inquiry: QueryContext, key: string): Promise<Sentence
 /** The change and its causes, back to a user's action or as far as the user may read. */
 async function chainOf(inquiry: QueryContext, origins: Origins, first: ObjectChange): Promise<ObjectChange[]> {
   const chain = [first]
-  for (let deed = first; chain.length < maxLinks; ) {
+  for (let deed = first; chain.length < maxLinks;) {
     const cause = await reasonFor(inquiry, origins, deed)
     // The object's creation gets its own chain.
     if (cause === undefined || (cause.key === first.key && cause.verb === 'created')) break

@@ -110,7 +110,7 @@ export class TreeCopy {
     const size = Number(stats.size)
     await target.truncate(size)
     const next = (offset: number) => Math.min(nextData(source.fd, offset), nextData(target.fd, offset))
-    for (let offset = next(0); offset < size; ) {
+    for (let offset = next(0); offset < size;) {
       signal.throwIfAborted()
       const [wanted, present] = this.#buffers
       const { bytesRead } = await source.read(wanted, 0, Math.min(chunkBytes, size - offset), offset)

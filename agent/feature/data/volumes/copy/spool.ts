@@ -57,7 +57,7 @@ export class Spool {
     await using file = await open(join(this.#directory, 'stream'), 'a', 0o600)
     if ((await file.stat()).size !== offset) throw new Error('the spooled part of the stream has changed')
     const chunks = rest[Symbol.asyncIterator]()
-    for (let uncheckedBytes = checkEveryBytes; ; ) {
+    for (let uncheckedBytes = checkEveryBytes; ;) {
       if (uncheckedBytes >= checkEveryBytes) {
         if (!(await this.#hasRoom(checkEveryBytes))) break
         uncheckedBytes = 0
@@ -86,7 +86,7 @@ export async function skipSpooled(
   part: SpooledPart,
 ): Promise<Uint8Array | undefined> {
   const hash = createHash('sha256')
-  for (let leftBytes = part.sizeBytes; ; ) {
+  for (let leftBytes = part.sizeBytes; ;) {
     const { done, value } = await stream.next()
     if (done) return undefined
     hash.update(value.subarray(0, leftBytes))

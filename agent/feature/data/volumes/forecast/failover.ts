@@ -14,8 +14,7 @@ export interface ReportedVolume extends ReplicatedVolume {
 
 /** `delayMs` counts from the verdict `dead`. With `isStale`, it includes a wait for the primary's return. */
 export type FailoverForecast =
-  | { to: string; delayMs: number; lossSeconds: number; isStale: boolean }
-  | { refusal: string; isManual?: boolean }
+  { to: string; delayMs: number; lossSeconds: number; isStale: boolean } | { refusal: string; isManual?: boolean }
 
 /**
  * @param set the volumes of one pod

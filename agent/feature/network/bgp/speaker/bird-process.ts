@@ -24,7 +24,7 @@ export async function killBird({ program }: BirdPaths, name: 'SIGTERM' | 'SIGKIL
   let pids = await processesOf(program)
   signal(pids, name)
   // The process may be the child of an earlier agent, so there is no exit event.
-  for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs; ) {
+  for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs;) {
     await Bun.sleep(20)
     pids = await processesOf(program, pids)
   }

@@ -49,6 +49,4 @@ export type Message =
 
 /** Only clients open streams. A DNS query is in base64, and the stream's contents are the response. */
 export type StreamRequest =
-  | { type: 'tcp'; address: string; port: number }
-  | { type: 'dashboard' }
-  | { type: 'dns'; query: string }
+  { type: 'tcp'; address: string; port: number } | { type: 'dashboard' } | { type: 'dns'; query: string }

@@ -29,7 +29,7 @@ export async function stopResponder(files: ResponderFiles): Promise<void> {
   let pids = respondersOf(files)
   signal(pids, 'SIGTERM')
   // The process may be the child of an earlier agent, so there is no exit event.
-  for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs; ) {
+  for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs;) {
     await Bun.sleep(20)
     pids = respondersOf(files, pids)
   }

@@ -51,7 +51,7 @@ async function untilVisible(
     const found = (await resolver.resolveTxt(name).catch((): string[][] => [])).flat()
     return values.every((value) => found.includes(value))
   }
-  for (const endMs = performance.now() + propagationMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + propagationMs; performance.now() < endMs;) {
     if (servers.length > 0 && (await Promise.all(servers.map(isVisibleAt))).every(Boolean)) break
     await sleep(2000, undefined, { signal })
   }

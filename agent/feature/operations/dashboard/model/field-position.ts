@@ -21,7 +21,7 @@ export function fieldErrorsOf(message: string, causes: Partial<FieldError>[] = [
 export function positionOf(document: Document, field: string): { from: number; to: number } {
   let place = { from: 0, to: 0 }
   let node: unknown = document.contents
-  for (let rest = `.${field}`; rest !== ''; ) {
+  for (let rest = `.${field}`; rest !== '';) {
     // Go's decoder names no index.
     if (isSeq(node) && rest.startsWith('.') && node.items.length === 1) node = node.items[0]
     // Names may have dots themselves, so the document says where one ends.

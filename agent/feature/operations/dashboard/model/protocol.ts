@@ -48,9 +48,7 @@ export interface Access {
 }
 
 export type StreamRequest =
-  | { kind: 'read'; path: string; accept?: string }
-  | { kind: 'terminal'; path: string }
-  | { kind: 'mesh' }
+  { kind: 'read'; path: string; accept?: string } | { kind: 'terminal'; path: string } | { kind: 'mesh' }
 
 /** The next `input` of a terminal is sent when the one before was `taken`; its output waits until enough was `shown`. */
 export type BrowserMessage = { id: number } & (

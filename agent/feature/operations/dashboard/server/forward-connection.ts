@@ -31,7 +31,7 @@ export async function proxyConnection(socket: Socket, gate: Gate, connect: () =>
 }
 
 async function readHead(chunks: AsyncIterator<Buffer>): Promise<{ text: string; rest: Buffer }> {
-  for (let bytes = Buffer.alloc(0); bytes.length < maxHeadBytes; ) {
+  for (let bytes = Buffer.alloc(0); bytes.length < maxHeadBytes;) {
     const { done, value } = await chunks.next()
     if (done) break
     bytes = Buffer.concat([bytes, value])

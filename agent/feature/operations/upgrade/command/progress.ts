@@ -46,7 +46,7 @@ export function printOverview(upgrade: Overview | undefined, { output, print }: 
 /** Prints each step until the rollout stops. Returns the exit status. */
 export async function follow(flags: RunningNodeFlags, context: CommandContext, started?: Overview): Promise<number> {
   let upgrade = started ?? (await askNode(flags, upgradeStatusCall)).upgrade
-  for (let printed = ''; upgrade?.phase === 'Progressing'; ) {
+  for (let printed = ''; upgrade?.phase === 'Progressing';) {
     if (context.output === 'text' && headline(upgrade) !== printed) context.print(headline(upgrade))
     printed = headline(upgrade)
     await Bun.sleep(flags.remote ? 3000 : 1000)

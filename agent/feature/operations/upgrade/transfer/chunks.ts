@@ -32,7 +32,7 @@ export async function chunksOf(path: string): Promise<Chunk[]> {
   await using file = await open(path, 'r')
   const buffer = Buffer.allocUnsafe(readBytes)
   const chunks: Chunk[] = []
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const { bytesRead } = await file.read(buffer, 0, readBytes, offset)
     if (bytesRead === 0) return chunks
     let rest = buffer.subarray(0, bytesRead)

@@ -92,7 +92,7 @@ law('interrupted and concurrent merges agree with a model and with replay', asyn
     if (random.chance(0.3)) throw new StoreError(random.pick(['Unknown', 'Closed']), 'the line dropped')
     return committed
   }
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     expect(await stateOf(await sides.open(site))).toEqual(expected)
     const results = await Promise.allSettled([sides.merge(site), sides.merge(site)])
     isDone = results.some(({ status }) => status === 'fulfilled')

@@ -72,7 +72,7 @@ class DetachedRestores {
   /** Leaves out the first `seen` outcomes. */
   async *follow(id: string, seen: number): AsyncGenerator<Update> {
     const job = this.#jobOf(id)
-    for (let next = Math.max(0, seen); ; ) {
+    for (let next = Math.max(0, seen); ;) {
       const end = await Promise.race([job.ended, Bun.sleep(1000)])
       while (next < job.outcomes.length) yield { outcome: job.outcomes[next++] }
       // A refusal, because the command would take a server error for a reason to reconnect.
