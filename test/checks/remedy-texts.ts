@@ -54,13 +54,13 @@ export const remedyTexts = (): RemedyText[] =>
     .filter((file) => /\/(warnings|risks)\.ts$/.test(file))
     .flatMap(remediesIn)
 
-/** The command lines in a remedy. A command ends at punctuation, or at a word of the sentence around it. */
+/** The command lines in a remedy. A command ends after a quoted patch, at punctuation, or at a word of the sentence around it. */
 export function commandLinesIn(text: string): string[] {
   const end =
     /[,;.:](?: |$)|["`)]|$| (?:\(|\||(?:after|again|and|first|for|here|if|is|lists|on|or|reports|shows|that|there|to|which|with)\b)/
   return [...text.matchAll(/(?<![\w-]|restart |marked |skein )(?:skein|kubectl) /g)].map(({ index }) => {
     const rest = text.slice(index)
-    return rest.slice(0, rest.search(end))
+    return /^kubectl patch [^']* -p '[^']*'/.exec(rest)?.[0] ?? rest.slice(0, rest.search(end))
   })
 }
 

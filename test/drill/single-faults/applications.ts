@@ -28,7 +28,8 @@ function applying(cause: RegExp, advice: RegExp, objects: object[], why = 'deplo
   return async ({ world: { admin, outside } }) => {
     const file = outside.write('web.json', manifest(...objects))
     await admin.require(`kubectl apply --validate=false -f ${file}`)
-    const repair = () => admin.require(`kubectl delete --ignore-not-found -f ${file}`)
+    // The next row uses the same names, so the pods must be gone too.
+    const repair = () => admin.require(`kubectl delete --ignore-not-found --cascade=foreground -f ${file}`)
     return { ...everywhere(cause), skipsAlert: true, why, advice, repair }
   }
 }

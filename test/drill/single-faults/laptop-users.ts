@@ -34,8 +34,9 @@ export class LaptopUsers {
   }
 
   async #run(role: Need, line: string): Promise<{ exitCode: number; text: string }> {
-    const [program = '', ...words] = line.split(' ')
-    const command = this.laptop.asUser(`KUBECONFIG=/run/home/${role}.config`, this.programs[program]!, ...words)
+    const [program = '', ...words] = line.match(/'.*'|\S+/g)!.map((word) => word.replace(/^'(.*)'$/, '$1'))
+    const variables = [`KUBECONFIG=/run/home/${role}.config`, 'KUBE_EDITOR=true']
+    const command = this.laptop.asUser(...variables, this.programs[program]!, ...words)
     const { exitCode, stdout, stderr } = await this.laptop.run(command)
     return { exitCode, text: stdout + stderr }
   }
