@@ -91,7 +91,8 @@ const logs = {
   audit: { files: 'audit/audit.log', says: /audit\.log.*damaged lines.*check the disk/ },
   branch: { files: 'branch/*.journal', says: /\.journal is damaged.*check the disk/ },
   'site-log': { files: 'site-log/log', says: /site-log\/log is damaged.*other servers/ },
-  view: { files: 'view/view.sqlite', says: /view\.sqlite.*damaged: its file is set aside/ },
+  // If the write-ahead log has the first page, SQLite does not read the damaged one.
+  view: { files: 'view/view.sqlite{,-wal}', says: /view\.sqlite.*damaged: its file is set aside/ },
   operations: { files: 'operations/db/*.segment', says: /\.segment is damaged.*skein recover/ },
 }
 
