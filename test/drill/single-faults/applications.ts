@@ -80,7 +80,7 @@ export const applicationFaults: Rows = {
       { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'web' } }] },
     ),
   ]),
-  'exceeded-quota': applying(/web .*ResourceQuota web/, /raise the quota/, [
+  'exceeded-quota': applying(/web has no ready pod.*ResourceQuota web/, /raise the quota/, [
     { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: { pods: '0' } } },
     deployment({}),
   ]),

@@ -4,13 +4,15 @@ import { commandLinesIn, needsInput } from '../../checks/remedy-texts.ts'
 import { Laptop } from '../../lab/laptop.ts'
 import type { World } from '../world/world.ts'
 
-const roles = ['viewer', 'view', 'operator', 'cluster-admin'] as const satisfies Need[]
+const roles = ['viewer', 'view', 'edit', 'operator', 'cluster-admin'] as const satisfies Need[]
 
 /** These commands report the fault through their exit status. */
 const failsWithFault = /^skein (health|status|notify test|site check|backup (take|check))\b/
 const refusal = /forbidden|needs the role .*An administrator|see skein help|acts on one node/i
 /** A remedy names these as a last resort, and they give up data. */
 const lastResort = /^skein (site takeover|site lost|volumes promote)\b/
+/** Only a recovered cluster knows which volumes need it. */
+const afterRecovery = 'skein volumes promote'
 
 export class LaptopUsers {
   private constructor(
@@ -43,7 +45,9 @@ export class LaptopUsers {
 
   /** Runs each command with the role that the remedy names for it, and otherwise as a viewer. Returns what went wrong. */
   async runAsPrinted(remedy: string): Promise<string[]> {
-    const lines = commandLinesIn(remedy).filter((line) => needOf(line) !== 'root' && !needsInput(line))
+    const lines = commandLinesIn(remedy).filter(
+      (line) => needOf(line) !== 'root' && !needsInput(line) && line !== afterRecovery,
+    )
     const errors: string[] = []
     if (lines.length > 0) {
       const { text } = await this.#run('viewer', 'skein health --all')
