@@ -62,7 +62,7 @@ test('a crash loop, a failed Job and a full volume are alerted, and leave the ex
   const visit = await Visit.open(browser, await pageLink(server))
   await visit.go('overview')
   await visit.sees('pvc-nearly-full')
-  await visit.sees(/^Job default\/web has failed/)
+  await visit.sees(/^the Job default\/web has failed/)
   expect(await visit.page.getByText('Job default/web has failed').count()).toBe(1)
   await server.kubectl(['annotate', 'deployment', 'web', 'skein.local/alerts=false'])
   await arrives('Resolved: the Deployment default/web')
