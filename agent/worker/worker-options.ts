@@ -25,6 +25,7 @@ import type { NodeLimits } from './node/flags.ts'
 import type { LabelsAndTaints } from './node/labels-and-taints.ts'
 import type { RegistryDirectories } from './oci/registry.ts'
 import type { ReplicatedUsers } from './replicated-users.ts'
+import type { Containerd } from './runtime/containerd.ts'
 import type { RuntimeHandler } from './runtime/flags.ts'
 import type { ShutdownGrace } from './shutdown/graceful-shutdown.ts'
 import type { Departure } from './shutdown/leave.ts'
@@ -40,8 +41,12 @@ export interface WorkerOptions extends LabelsAndTaints {
   /** Replaces the host's resolver file. */
   resolvConf?: string
   omitsLocalPathClass?: boolean
-  /** Called before each pull, and returns more credentials to try. An external runtime has no `directories`. */
-  preparePull?: (image: string, directories: RegistryDirectories | undefined) => Promise<Credentials[]>
+  /** Called before each pull, and returns more credentials to try. An external runtime has no `directories` and no `containerd`. */
+  preparePull?: (
+    image: string,
+    directories: RegistryDirectories | undefined,
+    containerd: Pick<Containerd, 'allowAllRedirects'> | undefined,
+  ) => Promise<Credentials[]>
   /** Wraps each pull from a registry, so that its traffic is attributed. */
   runPull?: RunTransfer
   /** The site's rate limit and hours for pulls. */

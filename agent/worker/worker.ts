@@ -269,7 +269,7 @@ function nodeCredentials(options: WorkerOptions, kubelet: KubeletDirectory, runt
     join(kubelet.path, 'config.json'),
     configFile ? { configFile, binDirectory } : undefined,
     options.clock,
-    (image) => options.preparePull?.(image, runtime.registries),
+    (image) => options.preparePull?.(image, runtime.registries, runtime.containerd),
   )
 }
 

@@ -74,6 +74,34 @@ test("the node's registries.yaml applies without a restart", async () => {
   expect(await run(await scene.push('direct:1', 1))).toStartWith('running')
 }, 300_000)
 
+test('a registry cannot redirect a pull to a private address, except while the node has a rewrite', async () => {
+  const lan = '192.168.77.1'
+  await server.host.output(['ip', 'route', 'add', lan, 'dev', 'wan'])
+  const rule = `ip daddr ${lan} tcp dport 443 dnat to ${registryHost}`
+  await server.host.output(['nft', `table ip lan { chain out { type nat hook output priority -110; ${rule}; }; }`])
+  const script = `Bun.serve({ port: 5009, fetch: () => Response.redirect('https://${lan}/v2/', 307) }); console.log()`
+  await using redirector = Bun.spawn(server.host.command([process.execPath, '-e', script]))
+  await redirector.stdout.getReader().read()
+  const mirrors = {
+    'lan.test': { endpoint: [`https://${lan}`], rewrite: { '^team/(.*)': 'cache/$1' } },
+  }
+  const configs = { [lan]: { auth: credentials, tls: { insecure_skip_verify: true } } }
+  await scene.push('cache/lan:1', 1)
+
+  rmSync(path('registries.yaml'))
+  expect(await run('localhost:5009/app:1')).toContain('destination policy')
+  await Bun.write(path('registries.yaml'), JSON.stringify({ mirrors, configs }))
+  expect(await run('lan.test/team/lan:1')).toStartWith('running')
+
+  const starts = () => readFileSync(join(server.directory, 'agent.log'), 'utf8').split('containerd started').length
+  const before = starts()
+  await server.end('SIGTERM')
+  await server.up()
+  await scene.push('cache/lan:2', 1)
+  expect(await run('lan.test/team/lan:2')).toStartWith('running')
+  expect(starts()).toBe(before)
+}, 300_000)
+
 test("the cluster's Secret is validated, and applies", async () => {
   rmSync(path('registries.yaml'))
   const text = `mirrors: { "*": { endpoint: ["https://${registryHost}/v2/cache"] } }\n${access('ca.crt')}`

@@ -18,7 +18,11 @@ export interface ContainerdPaths {
   handlers: readonly RuntimeHandler[]
   /** Packed layers are kept, so that other nodes can fetch them, and a repair can unpack them again. */
   sharesImages?: boolean
+  /** Pulls follow every redirect. Otherwise containerd's destination policy refuses some. */
+  allowsAllRedirects?: boolean
 }
+
+export const allRedirectsSetting = 'enforce_local_pull_destination_policy = false'
 
 /**
  * A pull for this runtime handler fetches the manifests and then fails. containerd prepares a layer's snapshot before
@@ -95,7 +99,7 @@ disabled_plugins = ${JSON.stringify(disabledPlugins)}
   snapshotter = ${quote(facts.snapshotter)}
   discard_unpacked_layers = ${!paths.sharesImages}
   image_pull_with_sync_fs = true
-  use_local_image_pull = true
+  use_local_image_pull = true${paths.allowsAllRedirects ? `\n  ${allRedirectsSetting}` : ''}
 [plugins."io.containerd.cri.v1.images".runtime_platforms.${metadataOnlyHandler}]
   snapshotter = ${quote(metadataOnlyHandler)}
 [plugins."io.containerd.cri.v1.images".pinned_images]

@@ -20,7 +20,7 @@ import type { Payload } from '../../payload/payload.ts'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import { removeBrokenCniResults } from './cni-results.ts'
 import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connection.ts'
-import { containerdConfiguration, maxTasksOfShim } from './containerd-configuration.ts'
+import { allRedirectsSetting, containerdConfiguration, maxTasksOfShim } from './containerd-configuration.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
 import { pacedEnvironment, pacingProxyOf, pullEnvironment, pullSettingsHash } from './registry-settings.ts'
@@ -76,7 +76,12 @@ export class Containerd {
   /** Why it could not be started again after an exit. */
   launchError: string | undefined
   readonly #options: ContainerdOptions
-  readonly #configFile: string
+  /** Of the running process. */
+  #configFile: string
+  /** For the next launch. */
+  #nextConfigFile: string
+  #allowsAllRedirects: boolean
+  #reconfigured: Promise<void> = Promise.resolve()
   readonly #logFile: string
   #pid = 0
   #proxyUrl: string | undefined
@@ -90,7 +95,7 @@ export class Containerd {
   readonly #restartListeners = new Set<() => void>()
 
   private constructor(options: ContainerdOptions) {
-    const { payload, dataDirectory, stateDirectory, registries, cniConfiguration } = options
+    const { dataDirectory, stateDirectory } = options
     this.#options = options
     this.socketPath = join(stateDirectory, 'containerd.sock')
     if (Buffer.byteLength(this.socketPath) > 100) {
@@ -99,6 +104,25 @@ export class Containerd {
     this.connection = connectRuntime(this.socketPath)
     this.#logFile = join(dataDirectory, 'containerd.log')
     for (const directory of [dataDirectory, stateDirectory]) mkdirSync(directory, { recursive: true, mode: 0o700 })
+    // The previous agent's choice is kept, because a change restarts containerd.
+    const previous = this.#configFiles()
+    this.#allowsAllRedirects = previous.some((file) => readFileSync(file).includes(allRedirectsSetting))
+    // First, because the disk may be full.
+    for (const file of previous) rmSync(file)
+    this.#configFile = this.#nextConfigFile = this.#writeConfiguration(this.#allowsAllRedirects)
+  }
+
+  #configFiles(): string[] {
+    const { dataDirectory } = this.#options
+    return readdirSync(dataDirectory)
+      .filter((name) => /^containerd-[0-9a-f]{16}\.toml$/.test(name))
+      .map((name) => join(dataDirectory, name))
+  }
+
+  /** Returns the file's path. */
+  #writeConfiguration(allowsAllRedirects: boolean): string {
+    const options = this.#options
+    const { payload, dataDirectory, stateDirectory, registries, cniConfiguration } = options
     const text = containerdConfiguration(
       {
         root: join(dataDirectory, 'containerd'),
@@ -111,17 +135,17 @@ export class Containerd {
         runc: payload.path('bin/runc'),
         handlers: options.handlers ?? [],
         sharesImages: options.sharesImages,
+        allowsAllRedirects,
       },
       options.facts,
       options.pauseImage,
       createHash('sha256').update(JSON.stringify(payload.manifest)).update(pullSettingsHash()).digest('hex'),
     )
     const fingerprint = createHash('sha256').update(text).digest('hex').slice(0, 16)
-    this.#configFile = join(dataDirectory, `containerd-${fingerprint}.toml`)
-    for (const name of readdirSync(dataDirectory)) {
-      if (/^containerd-[0-9a-f]{16}\.toml$/.test(name)) rmSync(join(dataDirectory, name))
-    }
-    writeFileSync(this.#configFile, text, { mode: 0o600 })
+    const file = join(dataDirectory, `containerd-${fingerprint}.toml`)
+    writeFileSync(file, text, { mode: 0o600 })
+    for (const other of this.#configFiles()) if (other !== file) rmSync(other)
+    return file
   }
 
   /** Adopts the containerd that runs for this directory already, or starts one; resolves when it answers. */
@@ -176,6 +200,21 @@ export class Containerd {
     this.#proxyUrl = url
     if (pacingProxyOf(this.#pid) === url) return
     this.#options.log.info("restarting containerd to apply the site's download limit")
+    await this.#restartAndWait()
+  }
+
+  /** Turns containerd's destination policy off or on. A change restarts containerd, and containers keep running. */
+  async allowAllRedirects(isAllowed: boolean): Promise<void> {
+    if (isAllowed !== this.#allowsAllRedirects) {
+      this.#nextConfigFile = this.#writeConfiguration(isAllowed)
+      this.#allowsAllRedirects = isAllowed
+      this.#options.log.info('restarting containerd to change its destination policy', { isEnforced: !isAllowed })
+      this.#reconfigured = this.#reconfigured.then(() => this.#restartAndWait())
+    }
+    await this.#reconfigured
+  }
+
+  async #restartAndWait(): Promise<void> {
     await this.restart()
     for (let ms = 0; ms < startTimeoutMs && !this.#stopped && !(await this.#answers(1000)); ms += 100)
       await Bun.sleep(100)
@@ -223,6 +262,7 @@ export class Containerd {
     const logFd = openSync(this.#logFile, 'a', 0o600)
     const logOffset = statSync(this.#logFile).size
     const program = payload.path('bin/containerd')
+    this.#configFile = this.#nextConfigFile
     let child: Bun.Subprocess
     try {
       child = startProgram([program, '--config', this.#configFile], {

@@ -96,6 +96,10 @@ export class NodeRegistries {
     return this.#read().mirrors.size
   }
 
+  get hasRewrites(): boolean {
+    return [...this.#read().mirrors.values()].some(({ rewrites }) => rewrites.length > 0)
+  }
+
   risks(): Warning[] {
     return this.#read().configs.get('*')?.credentials && !this.#options.hasSafeguards?.() ? [loginUnlimited()] : []
   }

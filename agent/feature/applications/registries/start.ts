@@ -56,10 +56,13 @@ function open(
   let synced: Promise<unknown> | undefined
   return {
     gives: {
-      async preparePull(image, directories) {
+      async preparePull(image, directories, containerd) {
         synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
         await synced
-        return registries.prepare(image, directories)
+        const credentials = await registries.prepare(image, directories)
+        // A rewrite is a redirect from loopback. The destination policy refuses it if the mirror is private or has no TLS.
+        await containerd?.allowAllRedirects(registries.hasRewrites)
+        return credentials
       },
     },
     metrics: () => [
