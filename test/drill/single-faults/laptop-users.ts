@@ -28,7 +28,9 @@ export class LaptopUsers {
     const [skein, kubectl] = [await laptop.giveToUser(world.executable), await laptop.giveToUser(Bun.which('kubectl')!)]
     const users = new LaptopUsers(world, laptop, { skein, kubectl })
     for (const role of roles) {
-      await admin.require(`skein user add ${role} --role ${role} --out ${outside.path(role)}`)
+      // In all namespaces, the role edit amounts to root.
+      const force = role === 'edit' ? ' --force' : ''
+      await admin.require(`skein user add ${role} --role ${role}${force} --out ${outside.path(role)}`)
       const { exitCode, text } = await users.#run(role, `skein login ${await laptop.giveToUser(outside.path(role))}`)
       if (exitCode !== 0) throw new Error(`${role} cannot log in: ${text}`)
     }
