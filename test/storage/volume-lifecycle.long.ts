@@ -120,5 +120,7 @@ test('a purged volume disappears', async () => {
   await kubectl('delete namespace shop')
   await untilEqual('the PV is gone', () => kubectl('get pv -o name'), '')
   await servers[0]!.ask('volumes', 'purge', (await volume()).metadata!.name!)
+  // The Volume is the record of the failover's lost writes.
+  await servers[0]!.ask('status', '--acknowledge', 'volume-writes-lost')
   await untilEqual('the Volume is gone', () => kubectl('get volumes -o name'), '')
 })
