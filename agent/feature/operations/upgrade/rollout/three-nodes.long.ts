@@ -81,7 +81,9 @@ test.each([
   await scene.start(await scene.release(name, source), '--health-timeout', '45s', '--min-healthy', '1m')
   const { message, nodes } = await scene.until('Failed')
   expect(message).toContain(reason)
-  expect(nodes.map(({ phase }) => phase).sort()).toEqual(['Failed', 'Staged', 'Staged'])
+  // The canary's neighbour may still be waiting for its copy of the executable.
+  const untouched = expect.stringMatching(/^(Pending|Staged)$/)
+  expect(nodes.map(({ phase }) => phase).sort()).toEqual(['Failed', untouched, 'Staged'])
   expect((await scene.first.status())?.warnings?.map(({ code }) => code)).toContain('upgrade-failed')
   expect([await scene.checksums(), await scene.containerIds()]).toEqual([original, containers])
 })
