@@ -107,7 +107,7 @@ test('the raw disk holds no marker, and the TPM unlocks it after a power cut', a
 test('with another TPM the machine boots but stays locked; the recovery key opens it and enrols that TPM', async () => {
   await bootWith('second')
   expect(await machine.until('skein status; true', /the TPM failed/)).toContain('locked')
-  expect(await machine.output('systemctl show -p StatusText skein')).toContain('locked')
+  await machine.until('sleep 2; systemctl show -p StatusText skein', /locked/)
   await machine.output(`echo ${recoveryKey} | skein unlock`)
   await untilStarts(3)
   expect(await machine.output('skein lock test')).toMatch(/unlocks by +tpm/)
