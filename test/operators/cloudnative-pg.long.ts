@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../fixtures/images/packages.ts'
 import { busyboxRoot, path, write } from '../fixtures/images/root.ts'
+import { debianLibraries } from '../lab/debian-libraries.ts'
 import { Lab } from '../lab/lab.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
@@ -20,15 +21,13 @@ const servers: Server[] = []
 let server: Server
 let release: string
 
-function writePostgresImage(images: string): void {
+async function writePostgresImage(images: string): Promise<void> {
   const home = `/usr/lib/postgresql/${major}`
   const programs = [
     ...readdirSync(`${home}/bin`).map((name) => `${home}/bin/${name}`),
     ...['dict_snowball', 'libpqwalreceiver', 'plpgsql'].map((name) => `${home}/lib/${name}.so`),
   ]
-  const libraries = run(['ldd', ...programs])
-    .split(/\s/)
-    .filter((word) => word.startsWith('/') && !word.endsWith(':'))
+  const libraries = await debianLibraries(programs)
   const files = [...programs, ...libraries, '/usr/share/postgresql', '/usr/share/zoneinfo']
   writeImage(
     images,
@@ -63,7 +62,7 @@ beforeAll(async () => {
   const flags = ['--rendezvous', '51.10.0.10:49737', '--dht', 'none']
   for (const number of [1, 2, 3]) {
     const added = await lab.publicServer(`s${number}`, number, { flags, images: [] })
-    writePostgresImage(join(added.dataDirectory, 'images'))
+    await writePostgresImage(join(added.dataDirectory, 'images'))
     writeOperatorImage(join(added.dataDirectory, 'images'), version, program)
     servers.push(added)
   }

@@ -4,17 +4,15 @@ import { join, resolve } from 'node:path'
 import { fetchPackages } from '../../scripts/payload/pack.ts'
 import { drbdPin } from '../../scripts/payload/packages.ts'
 import { output } from '../lab/command.ts'
+import { debianLibraries } from '../lab/debian-libraries.ts'
 
 /** The virtual machine has its own C library, whose parts must match. */
-const ofLibc = /\/lib(c|m|resolv)\.so/
+const ofLibc = /\/(lib(c|m|resolv)\.so|ld-linux)/
 
 async function withLibraries(programs: string[]): Promise<Record<string, string>> {
-  const libraries = [...(await output(['ldd', ...programs])).matchAll(/=> (?:\/usr)?(\/\S+)/g)].map(
-    ([, path]) => `/usr${path}`,
-  )
-  return Object.fromEntries(
-    [...programs, ...libraries.filter((path) => !ofLibc.test(path))].map((path) => [path, path]),
-  )
+  const libraries = (await debianLibraries(programs)).filter((path) => !ofLibc.test(path))
+  const paths = [...programs, ...libraries.map((path) => path.replace(/^\/lib/, '/usr/lib'))]
+  return Object.fromEntries(paths.map((path) => [path, path]))
 }
 
 /** PostgreSQL and SQLite, and /opt/postgres.tar with an empty database `pg`. */
