@@ -101,6 +101,8 @@ test(
     const passed = named(/(Successful)/g).length
     console.log(`${ran.length} functions: ${passed} checks passed, ${failed.length} failed; log: ${log}`)
     expect(passed).toBeGreaterThan(0)
+    // If a function has failed, the scripts exit after the last function with "FAILED TESTS".
+    expect(/^(Finished$|FAILED TESTS: )/m.test(text), 'the scripts ran to their end').toBe(true)
     expect(failed.filter((place) => why(place) === undefined)).toEqual([])
   },
   4 * hours,

@@ -28,3 +28,4 @@ CONTEXT=test
 ALLOW_SKEW=1
 SUPPORTED_RESOURCES=('*')
 runTests
+echo Finished
