@@ -3,12 +3,20 @@ import type { Item } from '../resource/cache/item.ts'
 import { resourcePrefix } from '../resource/cache/key.ts'
 import type { ResourceDefinition } from '../resource/definition.ts'
 import type { Registry } from '../resource/registry.ts'
+import { conform } from '../schema/conform.ts'
 import type { CustomResourceDefinition } from '../schema/generated/types/apiextensions-v1.ts'
+import { schemaOf } from '../schema/schema.ts'
 import { type ConvertByWebhook, type CrdLifecycle, servedVersions } from './served.ts'
 import { withoutSchemas } from './without-schemas.ts'
 
 const decoder = new TextDecoder()
 const definitionsRef = { group: 'apiextensions.k8s.io', resource: 'customresourcedefinitions' }
+
+/** Drops empty lists, for example, so that a stand-in has the same OpenAPI document as its stored CRD. */
+function asStored(crd: CustomResourceDefinition): CustomResourceDefinition {
+  return conform(crd, schemaOf('apiextensions-v1', 'CustomResourceDefinition')!)
+    .object as unknown as CustomResourceDefinition
+}
 
 /** The last seen state of a stored CRD. */
 interface Followed {
@@ -32,7 +40,7 @@ export class CustomResources {
   constructor(registry: Registry, standIns: readonly CustomResourceDefinition[] = []) {
     this.#registry = registry
     for (const crd of standIns) {
-      const options = { read: () => crd, revision: 'stand-in', since: 0, life: { isTerminating: false } }
+      const options = { read: () => asStored(crd), revision: 'stand-in', since: 0, life: { isTerminating: false } }
       this.#standIns.set(crd.metadata!.name!, servedVersions(crd, { ...options, convert: this.#convert }))
       this.#replace(crd.metadata!.name!, [], [])
     }

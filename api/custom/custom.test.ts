@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { startTestServer, type TestServer } from '../../test/kubectl/test-server.ts'
+import { CustomResources } from './custom-resources.ts'
 
 // Definitions are established by the leader; here the test says so.
 
@@ -268,4 +269,23 @@ test('who uses a version that is deprecated is told which to use', async () => {
   expect(await told('v1')).toBe('')
   expect(await told('v1beta1')).toBe('299 - "example.com/v1beta1 Gear is deprecated; use example.com/v1 Gear"')
   expect(await told('v1alpha1')).toBe('299 - "gone by spring"')
+})
+
+test('a stand-in has the same OpenAPI document as its stored CRD', async () => {
+  const schema = { openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', required: [] } } } }
+  const versions = [{ name: 'v1', served: true, storage: true, schema }]
+  const names = { plural: 'bolts', kind: 'Bolt' }
+  const crd = { metadata: { name: `bolts.${group}` }, spec: { group, scope: 'Namespaced', names, versions } }
+  const described = async () =>
+    (await send('GET', `/openapi/v3/apis/${group}/v1`)).body.components.schemas['com.example.v1.Bolt']
+  const withStandIn = new CustomResources(t.api.registry, [crd])
+  try {
+    const before = await described()
+    // Go's clients drop an empty list, and then find that the document has changed.
+    expect(before.properties.spec).toEqual({ type: 'object' })
+    await define({ versions }, 'bolts')
+    expect(await described()).toEqual(before)
+  } finally {
+    withStandIn.stop()
+  }
 })
