@@ -1,4 +1,7 @@
-/** A selling shop upgrades from release 0.4.0, rolls back, upgrades again and confirms. A server loses power in each phase. */
+/**
+ * A shop that release 0.4.0 has protected keeps its earlier failover protocol until an upgrade is confirmed. While it sells, it
+ * upgrades from the last release, rolls back, upgrades again and confirms. A server loses power in each phase.
+ */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import type { NodePhase, UpgradePhase } from '../../agent/feature/operations/upgrade/shared/kind.ts'
 import { guardGrantsLevel } from '../../mesh/log/codec/feature-level.ts'
@@ -11,17 +14,21 @@ import { dieAnsweringArp } from './protection/scenes.ts'
 
 setDefaultTimeout(900_000)
 
-const previous = await releaseExecutable('0.4.0')
+const oldest = await releaseExecutable('0.4.0')
+let previous: string
 let next: string
 let till: ProtectedTill
 let upgrade: UpgradeScene
 let isIntact = true
 
 beforeAll(async () => {
-  till = await ProtectedTill.start('mixed-shop', setups.copied, { executable: previous })
+  till = await ProtectedTill.start('mixed-shop', setups.copied, { executable: oldest })
   upgrade = new UpgradeScene(till.shop.cluster)
   await upgrade.trust()
   next = await upgrade.release('next')
+  await till.untilReplicated()
+  previous = await upgrade.upgradeToLastRelease('0.4.0')
+  await untilAllRun('Upgraded', previous)
   await till.untilReplicated()
 })
 afterAll(() => till?.close())

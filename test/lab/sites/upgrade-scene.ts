@@ -74,12 +74,15 @@ export class UpgradeScene {
     return this.first.ask('upgrade', path, '--detach', '--min-healthy', '30s', ...flags)
   }
 
-  /** Rolls out each release after `from` in turn, and confirms none. */
-  async upgradeToLastRelease(from: string): Promise<void> {
+  /** Rolls out each release after `from` in turn, and confirms none. Returns the path of the last executable. */
+  async upgradeToLastRelease(from: string): Promise<string> {
+    let path = ''
     for (const { version } of releases.filter((listed) => Bun.semver.order(listed.version, from) > 0)) {
-      await this.start(await this.release(version, { executable: await releaseExecutable(version), version }))
+      path = await this.release(version, { executable: await releaseExecutable(version), version })
+      await this.start(path)
       await this.until('Upgraded')
     }
+    return path
   }
 
   /** Throws if the rollout fails instead. */
