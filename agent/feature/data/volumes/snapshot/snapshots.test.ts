@@ -25,6 +25,9 @@ import { resolveDataSource } from './data-source.ts'
 import { installSnapshotApi } from './install.ts'
 import { snapshotClasses, snapshotContents, snapshotGroup, type VolumeSnapshot, volumeSnapshots } from './kinds.ts'
 
+// The controllers are loaded on demand, and virtual time would not wait for that.
+await Promise.all([import('./binding-controller.ts'), import('./content-controller.ts')])
+
 let time: VirtualTime
 let cluster: SimulatedCluster
 const of = <T extends KubernetesObject>(ref: ResourceRef<T>, namespace = 'shop') =>
