@@ -1,6 +1,6 @@
 /** A `copied` volume with `--storage-network` and `--replica-dir`. Mirrors are in test/storage/mirrored.long.ts. */
 import { afterEach, expect, test } from 'bun:test'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
@@ -40,9 +40,13 @@ test('copies take the storage network to the second disk, and wait while that ne
   await create(s1, storageClass('often', { every: '2s' }), sizedClaim('data', '32Mi', 'often'), writer)
   await s2.start(['--join', await s1.token(), '--replica-dir', second])
   await logged(s1, 'writer', /written/, 100_000)
+  // Old snapshots are deleted every two seconds, and a glob throws if one goes while it scans.
+  const entries = (directory: string) =>
+    existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : []
   const hasCopyOf = (file: string) =>
-    existsSync(join(second, '.images')) &&
-    [...new Bun.Glob(`*/mount/snapshots/*/${file}`).scanSync(join(second, '.images'))].length > 0
+    entries(join(second, '.images'))
+      .flatMap((image) => entries(join(image, 'mount/snapshots')))
+      .some((snapshot) => existsSync(join(snapshot, file)))
   await until('the second disk has a copy', () => hasCopyOf('first'), 100_000)
   const sentBytes = async () => JSON.parse(await ip(s1, '-json -stats link show storage'))[0].stats64.tx.bytes as number
   expect(await sentBytes()).toBeGreaterThan(4_000_000)
