@@ -30,6 +30,8 @@ export class OutageWatch {
   readonly violations: string[] = []
   readonly #world: World
   readonly #streaks = new Map<string, Streak>()
+  /** A host that has never served is starting, which is no outage. */
+  readonly #servedHosts = new Set<string>()
   #timer: Timer | undefined
   #isLooking = false
 
@@ -56,6 +58,8 @@ export class OutageWatch {
 
   record(machine: Machine, host: string, status: number, sentMs: number): void {
     const [key, isDown] = [`${machine.name} ${host}`, outageStatuses.includes(status)]
+    if (status === 200) this.#servedHosts.add(host)
+    if (!this.#servedHosts.has(host)) return
     const streak = this.#streaks.get(key)
     // A request that timed out can end after later ones.
     if (streak && sentMs < streak.lastMs && (isDown || !streak.isDown)) return
