@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts'
 import { backUp, replaceWithBackup } from './backups.ts'
 import { recoverCluster } from './disaster.ts'
 import { giveUp, promoteCopies } from './membership.ts'
-import { takeOverIfOthersAreOff } from './takeover.ts'
+import { takeOverIfAdvised } from './takeover.ts'
 
 interface Advice {
   world: World
@@ -39,7 +39,7 @@ const responses: [RegExp, (advice: Advice) => unknown][] = [
   [/skein time correct/, correctTime],
   [/skein node remove [\w-]+ --(?:drain|force)/, removeIfGone],
   [/lost permanently, see skein recover/, recoverIfVotersAreGone],
-  [/skein site takeover/, ({ world, machine }) => takeOverIfOthersAreOff(world, machine)],
+  [/skein site takeover/, ({ world, machine }) => takeOverIfAdvised(world, machine)],
   [/skein recover/, recoverIfVotersAreGone],
 ]
 
