@@ -47,6 +47,8 @@ export interface WorkerOptions extends LabelsAndTaints {
     directories: RegistryDirectories | undefined,
     containerd: Pick<Containerd, 'allowAllRedirects'> | undefined,
   ) => Promise<Credentials[]>
+  /** Whether the registry settings have a rewrite. Asked before containerd starts. */
+  hasRewrites?: () => Promise<boolean>
   /** Wraps each pull from a registry, so that its traffic is attributed. */
   runPull?: RunTransfer
   /** The site's rate limit and hours for pulls. */

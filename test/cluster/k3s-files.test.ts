@@ -100,6 +100,17 @@ test('a registry cannot redirect a pull to a private address, except while the n
   await scene.push('cache/lan:2', 1)
   expect(await run('lan.test/team/lan:2')).toStartWith('running')
   expect(starts()).toBe(before)
+
+  // As after an upgrade from 0.5.0, containerd has never run with the rewrite.
+  rmSync(path('registries.yaml'))
+  expect(await run('localhost:5009/app:2')).toContain('destination policy')
+  await server.end('SIGTERM')
+  await Bun.write(path('registries.yaml'), JSON.stringify({ mirrors, configs }))
+  await server.up()
+  const afterBoot = starts()
+  await scene.push('cache/lan:3', 1)
+  expect(await run('lan.test/team/lan:3')).toStartWith('running')
+  expect(starts()).toBe(afterBoot)
 }, 300_000)
 
 test("the cluster's Secret is validated, and applies", async () => {

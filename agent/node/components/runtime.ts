@@ -37,6 +37,7 @@ interface Needs extends ComponentSources {
   imagePeers?: WorkerOptions['imagePeers']
   offerImages?: WorkerOptions['offerImages']
   preparePull: WorkerOptions['preparePull']
+  hasRewrites: WorkerOptions['hasRewrites']
   serveImages?: (worker: Worker) => void
   serveLogs?: (listFiles: Worker['listLogFiles']) => void
   networkAccess?: NetworkAccess
@@ -84,6 +85,7 @@ export async function start(
     runPull: node.attribution.transfers('images'),
     bulk: node.attribution.bulk,
     preparePull: node.preparePull,
+    hasRewrites: node.hasRewrites,
     offerImages: node.offerImages,
     imagePeers: node.imagePeers,
     secondary: () => node.secondaryFamily.active,

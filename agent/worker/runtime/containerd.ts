@@ -45,6 +45,8 @@ export interface ContainerdOptions {
   handlers?: readonly RuntimeHandler[]
   pauseImage: string
   sharesImages?: boolean
+  /** Starts without the destination policy, so that the first pull needs no restart. */
+  allowsAllRedirects?: boolean
   facts: HostCapabilities
   clock: Clock
   /** Ends the start. */
@@ -104,9 +106,10 @@ export class Containerd {
     this.connection = connectRuntime(this.socketPath)
     this.#logFile = join(dataDirectory, 'containerd.log')
     for (const directory of [dataDirectory, stateDirectory]) mkdirSync(directory, { recursive: true, mode: 0o700 })
-    // The previous agent's choice is kept, because a change restarts containerd.
+    // A policy that was off stays off until the next pull, because the settings may not have loaded yet.
     const previous = this.#configFiles()
-    this.#allowsAllRedirects = previous.some((file) => readFileSync(file).includes(allRedirectsSetting))
+    this.#allowsAllRedirects =
+      options.allowsAllRedirects || previous.some((file) => readFileSync(file).includes(allRedirectsSetting))
     // First, because the disk may be full.
     for (const file of previous) rmSync(file)
     this.#configFile = this.#nextConfigFile = this.#writeConfiguration(this.#allowsAllRedirects)

@@ -25,7 +25,7 @@ interface Needs extends ComponentSources {
 /** A node whose store cannot be read must still pull images. */
 const syncTimeoutMs = 10_000
 
-type Gives = Required<Pick<WorkerOptions, 'preparePull'>>
+type Gives = Required<Pick<WorkerOptions, 'preparePull' | 'hasRewrites'>>
 
 export async function start(node: Needs & { localApi: LocalApi }): Promise<Started<Gives>> {
   const selection = { namespace: settingsNamespace, name: registriesSecret, log: node.log }
@@ -54,11 +54,18 @@ function open(
 ): Started<Gives> {
   const registries = new NodeRegistries({ ...localOptions(options, directory), ...stored })
   let synced: Promise<unknown> | undefined
+  async function untilSynced(): Promise<void> {
+    synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
+    await synced
+  }
   return {
     gives: {
+      async hasRewrites() {
+        await untilSynced()
+        return registries.hasRewrites
+      },
       async preparePull(image, directories, containerd) {
-        synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
-        await synced
+        await untilSynced()
         const credentials = await registries.prepare(image, directories)
         // A rewrite is a redirect from loopback. The destination policy refuses it if the mirror is private or has no TLS.
         await containerd?.allowAllRedirects(registries.hasRewrites)

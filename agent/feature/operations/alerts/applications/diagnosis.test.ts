@@ -141,6 +141,11 @@ test.each<[string, Scene, RegExp]>([
     },
     /on port 80, where \/up returns HTTP 404/,
   ],
+  [
+    'a refused redirect',
+    { pods: [pod(waiting('ErrImagePull', 'failed to authorize: destination policy: Get "http://10.0.0.1/": blocked'))] },
+    /refuses the registry's redirect/,
+  ],
   ['an unknown tag', { pods: [pod(waiting('ErrImagePull', 'x: not found'))] }, /lacks that name or tag/],
   ['a missing Secret', { pods: needsKey }, /Secret login that it needs does not exist/],
   ['a missing key', { pods: needsKey, secrets: [meta('login')] }, /Secret login has no key password/],

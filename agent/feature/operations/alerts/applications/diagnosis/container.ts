@@ -106,6 +106,14 @@ function failedPull(objects: Objects, pod: Pod, reason: string, message = ''): D
   return (
     byMessage(message, [
       [
+        /destination policy: /,
+        () =>
+          fault(
+            ": containerd refuses the registry's redirect",
+            'make the registry redirect only to HTTPS, and to its own kind of address or a public one',
+          ),
+      ],
+      [
         /no match for platform/,
         () => fault(": it is not built for the node's CPU", "build it for the node's architecture"),
       ],
