@@ -16,8 +16,8 @@ const minScanIntervalMs = 1000
 const scanCostFactor = 50
 /** How often the table is read to remove ended connections, after new ones have opened or the address has moved on. */
 const rescanMs = 30_000
-/** An announcement waits at most this long for the forwarding rules. */
-const maxRulesWaitMs = 500
+/** An announcement waits at most this long for the forwarding rules. Loading them starts a process, which is slow on a busy server. */
+const maxRulesWaitMs = 3000
 /** A new process hears all carriers within this time. Until then, the rules of its predecessor stay. */
 const startMs = 1500
 const retryMs = 10_000
