@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
 import { until, untilEqual } from '../lab/until.ts'
+import { append } from './appending-pod.ts'
+import { create, sizedClaim } from './copied-volumes.ts'
 
 let lab: Lab | undefined
 afterEach(() => lab?.close(), 120_000)
@@ -57,4 +59,36 @@ test('a volume whose server is lost during a conversion is restored by following
   await kept.ask('volumes', 'convert', 'default/data', '--cancel')
   await until('the volume is restored', async () => (await volumes('restore', '--lost')).includes('restored from'))
   await untilEqual('the pod has its data', logs, 'kept\n')
+}, 600_000)
+
+test("a backup from before a volume's move and its conversion is corrected by following the advice", async () => {
+  lab = await Lab.forTest('lostmove')
+  const kept = await lab.publicServer('s1', 1, { images: ['busybox'] })
+  const lost = await lab.publicServer('s2', 2, { images: ['busybox'] })
+  const file = (name: string) => join(kept.directory, name)
+  const [destination, backup, key] = [file('usb'), file('backup'), file('key')]
+  const flags = ['--site', 'shop', '--snapshots', destination]
+  mkdirSync(destination)
+  await kept.up([...flags, '--recovery-key-file', key])
+  await lost.up([...flags, '--join', await kept.token()])
+  await create(kept, sizedClaim('data', '32Mi', 'local-path'))
+  await append('a', 'data', lost)
+  await kept.ask('snapshot', 'take')
+  await kept.ask('volumes', 'backup')
+  await lost.end('SIGKILL')
+  await kept.ask('node', 'remove', 's2', '--drain', '--force', '--timeout', '1s')
+  await kept.ask('snapshot', 'save', backup)
+
+  await kept.ask('volumes', 'restore', '--lost')
+  await kept.ask('volumes', 'convert', 'default/data', '--class', 'copied')
+  expect(await append('b', 'data', kept)).toBe('a b')
+  await kept.end('SIGTERM')
+  await kept.uninstall('--state')
+  await kept.ask('snapshot', 'restore', backup, '--recovery-key-file', key, '--name', kept.name)
+  await kept.up(flags)
+
+  const refusal = await kept.skein(['volumes', 'restore', '--lost', '--data-dir', kept.dataDirectory])
+  expect(refusal.stdout + refusal.stderr).toContain('skein volumes convert default/data --class')
+  await kept.ask('volumes', 'convert', 'default/data', '--class', 'copied')
+  expect(await append('c', 'data', kept)).toBe('a b c')
 }, 600_000)

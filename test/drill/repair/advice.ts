@@ -71,7 +71,13 @@ async function restoreLost({ world: { admin, tasks, peers, bound }, command }: A
   if ([...tasks.keys()].some((name) => /^(join|replace) /.test(name))) return
   const { ok, text } = await admin.run(command)
   for (const cancel of text.match(/skein volumes convert \S+ --cancel/g) ?? []) await admin.run(cancel)
-  if (!ok && text.includes('--node')) await admin.run(`${command} --node ${(bound?.servers ?? peers).at(-1)!.name}`)
+  const conversions = text.match(/skein volumes convert \S+ --class/g) ?? []
+  for (const convert of conversions) {
+    const promote = /skein volumes promote \S+ --to [\w-]+/.exec((await admin.run(`${convert} replicated`)).text)
+    if (promote) await admin.run(`${promote[0]} --yes`)
+  }
+  if (!ok && conversions.length === 0 && text.includes('--node'))
+    await admin.run(`${command} --node ${(bound?.servers ?? peers).at(-1)!.name}`)
 }
 
 async function purgeDiverged({ world, command }: Advice): Promise<void> {

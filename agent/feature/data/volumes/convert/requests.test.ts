@@ -19,7 +19,9 @@ test.each([
   ['has left the cluster', false],
 ])("a conversion says that the volume's node %s", async (text, isKnown) => {
   const client = { resource: () => ({ get: async (name: string) => objects[name] }) }
-  const context = { client, peers: { members: () => [] }, isKnown: () => isKnown } as unknown as SourceContext
+  const clusterVolumes = { list: async () => ({ unanswered: [] }) }
+  const peers = { members: () => [] }
+  const context = { client, clusterVolumes, peers, isKnown: () => isKnown } as unknown as SourceContext
   const updates = convert(context, { pvc: 'app/data', storageClass: 'replicated' }, new AbortController().signal)
   expect(await messageOf(updates.next())).toContain(`shop ${text}`)
 })

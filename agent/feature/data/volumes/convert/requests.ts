@@ -35,6 +35,9 @@ import { replaceablePods } from './pods.ts'
 
 const measuring = 'measuring the folder'
 
+const nodeOf = ({ spec }: BoundClaim['bound']): string | undefined =>
+  spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+
 /** `skein protect` and its node request a conversion at the same moment. The request that loses follows the other one. */
 export async function* convert(
   context: SourceContext,
@@ -63,11 +66,12 @@ async function* beginOrFollow(
   const { claim, bound } = await boundClaim(context.client, pvc)
   const result = { pvc, volume: nameOf(bound), storageClass }
   if (bound.spec?.csi?.driver === volumeDriver && classOf(bound) === storageClass) return yield { result }
-  const node = bound.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
-  if (bound.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner || !node)
+  const pvNode = nodeOf(bound)
+  if (bound.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner || !pvNode)
     throw new Error(`only local-path volumes can be converted, and ${pvc} has the class "${classOf(bound)}"`)
   if (controllerOf(claim)?.kind === 'Pod')
     throw new Error(`${pvc} ends with its pod: change the class in the pod's template`)
+  const node = await convertingNode(context, pvNode, result)
   if (node !== context.nodeName) return yield* forward(context, node, request, signal)
   const running = await runningConversion(context, result.volume)
   if (!running) {
@@ -81,6 +85,25 @@ async function* beginOrFollow(
   }
   for await (const progress of followFill(context, result.volume, signal)) yield { progress }
   yield { result }
+}
+
+/** A restored PV can be older than both a move away from a lost node and a conversion. The image's last primary then has the data. */
+async function convertingNode(
+  context: SourceContext,
+  pvNode: string,
+  { pvc, volume }: { pvc: string; volume: string },
+): Promise<string> {
+  const members = context.peers.members().map(({ name }) => name)
+  if (pvNode === context.nodeName || members.includes(pvNode) || context.isKnown(pvNode)) return pvNode
+  const { reports } = await evidenceFrom(context, { volume }, members)
+  const images = reports.filter((report) => report.volume === volume).sort((one, other) => other.epoch - one.epoch)
+  const primary = images.find(({ role, wasPrimary }) => wasPrimary || role === 'primary')
+  if (primary) return primary.node
+  const copy = images.find(({ role }) => role === 'orphan')
+  const remedy = copy
+    ? `read the copy on ${copy.node} with skein volumes clone ${pvc} --from-orphan ${volume} --to NEW-PVC`
+    : 'see skein volumes restore'
+  throw new Error(`the volume's node ${pvNode} has left the cluster: ${remedy}`)
 }
 
 export async function cancel({ client }: SourceContext, pvc: string): Promise<void> {
@@ -122,6 +145,10 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
       image.record,
       request,
       path,
+    )
+  if (folder && nodeOf(bound) !== nodeName)
+    throw new Error(
+      `${nodeName} has a folder of ${request.pvc}: first use it with skein volumes promote ${request.pvc} --to ${nodeName}`,
     )
   if (!folder || folder !== named)
     throw new Error(`the folder ${path} is missing on ${nodeName}: see skein volumes list`)
@@ -173,17 +200,16 @@ async function adopt(
 }
 
 async function* forward(
-  { peers, isKnown }: SourceContext,
+  { peers }: SourceContext,
   node: string,
   request: ConvertRequest,
   signal: AbortSignal,
 ): AsyncGenerator<FillUpdate> {
   const member = peers.members().find(({ name }) => name === node)
-  if (!member && isKnown(node))
+  if (!member)
     throw new Error(
       `the volume's node ${node} is awaited since the restore or recovery: start it, let it rejoin, and try again`,
     )
-  if (!member) throw new Error(`the volume's node ${node} has left the cluster: see skein volumes restore`)
   try {
     yield* convertStream.ask(peers.tunnels, member.key, request, signal)
   } catch (error) {

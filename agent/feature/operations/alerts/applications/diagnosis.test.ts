@@ -143,7 +143,9 @@ test.each<[string, Scene, RegExp]>([
   ],
   [
     'a refused redirect',
-    { pods: [pod(waiting('ErrImagePull', 'failed to authorize: destination policy: Get "http://10.0.0.1/": blocked'))] },
+    {
+      pods: [pod(waiting('ErrImagePull', 'failed to authorize: destination policy: Get "http://10.0.0.1/": blocked'))],
+    },
     /refuses the registry's redirect/,
   ],
   ['an unknown tag', { pods: [pod(waiting('ErrImagePull', 'x: not found'))] }, /lacks that name or tag/],
