@@ -44,14 +44,14 @@ const simulator = (path: string, environment: Record<string, string>): Step => l
 export const longGate: readonly GatePart[] = [
   {
     name: 'conformance',
-    allowedMinutes: 38,
+    allowedMinutes: 35,
     width: 2,
     steps: [conformance('parallel'), conformance('serial')],
   },
-  { name: 'drill', allowedMinutes: 55, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
+  { name: 'drill', allowedMinutes: 43, width: 3, steps: [...Object.entries(drillRounds).map(drill), drillSituations] },
   {
     name: 'real-hosts',
-    allowedMinutes: 63,
+    allowedMinutes: 78,
     width: 1,
     steps: [
       longStep('test/outside/one-network-guide'),
@@ -71,7 +71,7 @@ export const longGate: readonly GatePart[] = [
   },
   {
     name: 'recovery',
-    allowedMinutes: 18,
+    allowedMinutes: 24,
     width: 2,
     steps: [
       longStep('test/outside/recovery'),
@@ -82,7 +82,7 @@ export const longGate: readonly GatePart[] = [
   },
   {
     name: 'simulators',
-    allowedMinutes: 13,
+    allowedMinutes: 12,
     width: 2,
     steps: [
       simulator('mesh/raft/test/simulator/simulator', { SEEDS: '1000' }),
@@ -103,7 +103,7 @@ export function gateParts(isCheck: (file: string) => boolean): GatePart[] {
     { name: 'ci:checks', files: files.filter(isCheck) },
     { name: 'ci:tests', files: files.filter((file) => !isCheck(file)) },
   ]
-  return [{ name: 'ci', allowedMinutes: 43, width: 1, steps }, ...longGate]
+  return [{ name: 'ci', allowedMinutes: 38, width: 1, steps }, ...longGate]
 }
 
 /** The parts and steps with these names, or all of them. Throws on a name that matches none. */
