@@ -48,7 +48,7 @@ export interface WorkerOptions extends LabelsAndTaints {
     containerd: Pick<Containerd, 'allowAllRedirects'> | undefined,
   ) => Promise<Credentials[]>
   /** Whether the registry settings have a rewrite. Asked before containerd starts. */
-  hasRewrites?: () => Promise<boolean>
+  hasRewrites?: () => boolean
   /** Wraps each pull from a registry, so that its traffic is attributed. */
   runPull?: RunTransfer
   /** The site's rate limit and hours for pulls. */

@@ -28,7 +28,7 @@ export interface RuntimeOptions {
   runtimeHandlers?: readonly RuntimeHandler[]
   /** Present if images are shared with other nodes. */
   imagePeers?: object
-  hasRewrites?: () => Promise<boolean>
+  hasRewrites?: () => boolean
   clock: Clock
   /** Ends the wait for the runtime's first answer. */
   signal?: AbortSignal
@@ -87,7 +87,6 @@ export async function openRuntime(
     imports: join(stateDirectory, 'imports'),
   }
   prepareDefaultHosts(registries.configuration, dataDirectory)
-  const allowsAllRedirects = await options.hasRewrites?.()
   const registry = new ImageRegistry(registries.imports)
   const pause = pauseImage(payload.path('bin/pause'), pauseArguments)
   registry.serve(pause)
@@ -104,7 +103,7 @@ export async function openRuntime(
     cniConfiguration: options.cniConfiguration,
     handlers: options.runtimeHandlers,
     sharesImages: options.imagePeers !== undefined,
-    allowsAllRedirects,
+    allowsAllRedirects: options.hasRewrites?.(),
     pauseImage: pauseImageName,
   }).catch(async (error: unknown) => {
     await registry.stop()

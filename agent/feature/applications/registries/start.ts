@@ -54,18 +54,12 @@ function open(
 ): Started<Gives> {
   const registries = new NodeRegistries({ ...localOptions(options, directory), ...stored })
   let synced: Promise<unknown> | undefined
-  async function untilSynced(): Promise<void> {
-    synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
-    await synced
-  }
   return {
     gives: {
-      async hasRewrites() {
-        await untilSynced()
-        return registries.hasRewrites
-      },
+      hasRewrites: () => registries.hasRewrites,
       async preparePull(image, directories, containerd) {
-        await untilSynced()
+        synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
+        await synced
         const credentials = await registries.prepare(image, directories)
         // A rewrite is a redirect from loopback. The destination policy refuses it if the mirror is private or has no TLS.
         await containerd?.allowAllRedirects(registries.hasRewrites)
