@@ -1,8 +1,9 @@
 /** A `copied` volume with `--storage-network` and `--replica-dir`. Mirrors are in test/storage/mirrored.long.ts. */
 import { afterEach, expect, test } from 'bun:test'
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { listDirectory } from '../../agent/worker/host/list-directory.ts'
 import { Lab } from '../lab/lab.ts'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
@@ -41,8 +42,7 @@ test('copies take the storage network to the second disk, and wait while that ne
   await s2.start(['--join', await s1.token(), '--replica-dir', second])
   await logged(s1, 'writer', /written/, 100_000)
   // Old snapshots are deleted every two seconds, and a glob throws if one goes while it scans.
-  const entries = (directory: string) =>
-    existsSync(directory) ? readdirSync(directory).map((name) => join(directory, name)) : []
+  const entries = (directory: string) => listDirectory(directory).map((name) => join(directory, name))
   const hasCopyOf = (file: string) =>
     entries(join(second, '.images'))
       .flatMap((image) => entries(join(image, 'mount/snapshots')))
