@@ -34,7 +34,14 @@ test.each(selectGroups(groups))(
     let machine: Machine | undefined
     try {
       const files = await engineFiles(scratch)
-      machine = await Machine.create({ name: 'mirror', files, init: 'none', diskGigabytes: 8, ...kernel })
+      machine = await Machine.create({
+        name: 'mirror',
+        files,
+        init: 'none',
+        memoryMb: 4096,
+        diskGigabytes: 8,
+        ...kernel,
+      })
       await machine.boot(undefined, 'quiet')
       // Compiling costs more than it gains under emulation.
       const settings = kernel ? 'BUN_JSC_useDFGJIT=0 BUN_JSC_useBaselineJIT=0' : ''

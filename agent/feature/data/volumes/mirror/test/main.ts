@@ -10,7 +10,8 @@ import { scenePrograms, shell } from './scene-node.ts'
 
 const [what, argument = ''] = process.argv.slice(2)
 await loadModule()
-await shell(`modprobe -a loop btrfs; mount --make-rshared /; mount -o remount,size=1500M /tmp
+// The nodes' disks are sparse files in /tmp. They never shrink, and a full /tmp looks like a disk error.
+await shell(`modprobe -a loop btrfs; mount --make-rshared /; mount -o remount,size=80% /tmp
 nft 'flush ruleset; table ip cables {
   set pulled { type ipv4_addr; }
   chain input { type filter hook input priority 0; ip saddr @pulled drop; ip daddr @pulled drop; }
