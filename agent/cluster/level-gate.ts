@@ -1,5 +1,6 @@
 import type { Consensus } from '../../mesh/consensus/consensus.ts'
 import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
+import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { AdminRefusal } from '../framework/admin-rpc.ts'
@@ -37,6 +38,11 @@ export class LevelGate implements LevelCheck {
   constructor(options: LevelGateOptions) {
     this.#options = options
     requireLevelCall.serve(options.tunnels, (request) => options.consensus.requireLevel(request.level, request))
+  }
+
+  /** Whether the upgrade to this release is confirmed. Until then, nothing may be stored that the previous release would misread. */
+  get isConfirmed(): boolean {
+    return this.has(knownFeatureLevel)
   }
 
   has(level: number): boolean {

@@ -77,6 +77,7 @@ const agentOrder = [
   'control',
   'cluster',
   'feature',
+  'migrations',
   'node',
   'host',
   'cli',
@@ -160,7 +161,7 @@ export const importRules: readonly ImportRule[] = [
     ],
   },
   // These know a feature only by its manifests and its index.
-  ...['agent/node', 'agent/host', 'agent/cli'].map((from) => ({
+  ...['agent/migrations', 'agent/node', 'agent/host', 'agent/cli'].map((from) => ({
     from,
     to: [
       ...ofAgent,

@@ -1,8 +1,11 @@
 /**
- * What this build understands. Raised by one whenever an entry can mean something that the build before would get
- * wrong. Members announce theirs; the leader writes entries of a level only once every member knows it.
+ * The level of this release, and of its new clusters. Each minor release raises it by one. An upgraded cluster reaches it when the
+ * upgrade is confirmed, and nodes of the previous release can then no longer read the log.
  */
-export const knownFeatureLevel = 11
+export const knownFeatureLevel = 12
+
+/** The level of the previous minor release. Every supported node can read it, so the leader raises a cluster to it automatically. */
+export const previousFeatureLevel = 11
 
 /** From this level on an operation can set cluster time back. */
 export const timeSetLevel = 2
