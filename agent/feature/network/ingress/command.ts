@@ -21,7 +21,6 @@ const list: Subcommand<RunningNodeFlags> = {
 
 const crds: Subcommand = {
   name: 'crds',
-  aliases: ['definitions'],
   summary: 'print the Gateway API CRDs',
   description: 'The CRDs are part of the executable, so this needs neither a running node nor Internet access.',
   examples: { 'skein ingress crds | kubectl apply -f -': 'Install Gateway API in the cluster.' },

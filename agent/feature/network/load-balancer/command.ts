@@ -33,7 +33,6 @@ const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
   summary: 'list the pools, the assigned addresses, the node that announces each address, and whether it serves',
   examples: { 'skein pool list': 'Show which Service has which address.' },
-  ignoredArguments: Infinity,
   async run(flags, _args, context) {
     const listing = await askNode(flags, listPoolsCall)
     context.print(context.output === 'json' ? JSON.stringify(listing, undefined, 2) : listText(listing))
@@ -61,7 +60,6 @@ const enable: Subcommand<RunningNodeFlags> = {
   description:
     "An administrator's first pool installs them too. Run this before a user who may not create CRDs applies a pool.",
   examples: { 'skein pool enable': 'Prepare the cluster for MetalLB manifests.' },
-  ignoredArguments: Infinity,
   async run(flags, _args, context) {
     const result = await askNode(flags, enablePoolsCall)
     const text = 'IPAddressPool and L2Advertisement can be applied in the namespace metallb-system'

@@ -66,7 +66,6 @@ const trust: Subcommand<RunningNodeFlags> = {
 
 const addDomain: Subcommand<RunningNodeFlags> = {
   name: 'add-domain',
-  aliases: ['allow'],
   summary: "allow the cluster's own CA to sign certificates for a domain",
   description: 'The CA certificate lists its domains, so client devices need the new CA certificate afterwards.',
   examples: { 'skein certificate add-domain intranet.example.org': 'Allow this domain and its subdomains.' },
@@ -80,7 +79,6 @@ const addDomain: Subcommand<RunningNodeFlags> = {
 
 const removeDomain: Subcommand<RunningNodeFlags> = {
   name: 'remove-domain',
-  aliases: ['disallow'],
   summary: "remove a domain from the cluster's own CA",
   description: addDomain.description,
   examples: { 'skein certificate remove-domain intranet.example.org': 'Stop signing certificates for this domain.' },
