@@ -4,7 +4,6 @@ import { ClusterClock, skewWarningMs } from '../clock/cluster-clock.ts'
 import { claimCheckMs, missedPulseMs, raftTickMs } from '../clock/mesh-timing.ts'
 import type { Links } from '../link/links.ts'
 import { awaitReadmission } from '../log/await-readmission.ts'
-import { timeSetLevel } from '../log/codec/feature-level.ts'
 import type { LogDurations, MemberLog } from '../log/member-log.ts'
 import { openMemberLog } from '../log/open-member-log.ts'
 import type { FeedPolicy } from '../log/operations/feed-sender.ts'
@@ -332,12 +331,6 @@ export class Consensus {
     const fromMs = this.#openLog.timeMs
     const toMs = this.clock.agreedMs()
     if (fromMs - toMs < skewWarningMs) throw new StoreError('Invalid', 'cluster time is not ahead of the clocks')
-    if ((this.#voterController?.commonLevel ?? 0) < timeSetLevel) {
-      throw new StoreError(
-        'Invalid',
-        'not every node has reported support for this operation: upgrade all nodes, and start any that are stopped',
-      )
-    }
     await this.#openLog.setTimeBack(toMs)
     this.#reports.voidAnswers()
     return { fromMs, toMs }

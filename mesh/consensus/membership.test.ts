@@ -119,31 +119,6 @@ test('the removed leader hands over, and the others go on without it', async () 
   await cluster.close()
 }, 120_000)
 
-test('the feature level rises once every member knows the next, and an older build then stops with a clear word', async () => {
-  const cluster = newCluster()
-  cluster.setMembers('123')
-  await cluster.start('1', { knownFeatureLevel: 2 })
-  await cluster.start('2', { knownFeatureLevel: 2 })
-  const old = await cluster.start('3', { knownFeatureLevel: 1 })
-  const leader = await cluster.settled('123/')
-  await leader.log.propose(Buffer.from('x'))
-  expect(leader.log.featureLevel).toBe(1)
-  await cluster.stop('3')
-  expect(old.log.featureLevel).toBe(1)
-  const upgraded = await cluster.start('3', { knownFeatureLevel: 2 })
-  while (upgraded.log.featureLevel < 2) await Bun.sleep(5)
-  await cluster.stop('3')
-  let refusal = ''
-  try {
-    await cluster.start('3', { knownFeatureLevel: 1 })
-  } catch (error) {
-    refusal = (error as Error).message
-  }
-  expect(refusal).toMatch(/needs feature level 2, this build supports 1: upgrade this node/)
-  await leader.log.propose(Buffer.from('the others go on'))
-  await cluster.close()
-}, 120_000)
-
 test('one wrong clock among three changes nothing, and its node knows how wrong it is', async () => {
   const cluster = newCluster()
   cluster.setMembers('1')

@@ -1,7 +1,6 @@
 /** The decisions for given states of the log. pair.test.ts has real logs and links. */
 import { expect, mock, test } from 'bun:test'
 import { setImmediate } from 'node:timers/promises'
-import { siteLogLevel } from '../log/codec/feature-level.ts'
 import type { Claim } from '../pair/arbiter.ts'
 import type { PairNotice } from './pair-channel.ts'
 import { PairController } from './pair-controller.ts'
@@ -14,7 +13,7 @@ function scene(name = 'witness') {
   const set = (changes: object, more?: object) =>
     Object.assign(status, changes, { configuration: { ...configuration, ...more } })
   const takeOver = mock((_: unknown, fork?: object) => Boolean(set(leading, { ...alone, fork })))
-  const log = { status, takeOver, featureLevel: siteLogLevel, isStopped: false }
+  const log = { status, takeOver, isStopped: false }
   const sources = { log: (): unknown => log, hasNoLog: () => false, heardMs: (): unknown => 5, changed: mock() }
   sources.changed.mockImplementation(() => expect(sources.changed.mock.calls.length, 'polls').toBeLessThan(10))
   const [serve, sent] = [mock(), [] as PairNotice[]]
@@ -171,14 +170,12 @@ test.each([
   ['witness', 'witness'],
   ['router', undefined],
 ])('with a third member, the arbiter %s becomes %p', (name, later) => {
-  const { pair, log, set } = scene(name)
+  const { pair, set } = scene(name)
   expect(pair.arbiter(2)?.name).toBe(name)
   pair.setArbiter(pair.named('wanted'))
   expect([pair.arbiter(2)?.name, pair.arbiter(3)?.name]).toEqual(['wanted', later])
   set({}, alone)
   expect(pair.arbiter(3)).toBeUndefined()
-  log.featureLevel--
-  expect(pair.arbiter(2)).toBeUndefined()
 })
 
 test('a server without a log says so, and gets no vote', async () => {

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { claimCheckMs } from '../clock/mesh-timing.ts'
 import type { Links } from '../link/links.ts'
-import { siteLogLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import { type Arbiter, askArbiter, type Claim, routerArbiter } from '../pair/arbiter.ts'
@@ -82,7 +81,7 @@ export class PairController {
   /** For the leader of so many members. A witness stays until a third member can vote. The router does not, since a fork would spread. */
   arbiter(memberCount: number): Arbiter | undefined {
     const log = this.#sources.log()
-    if (log === undefined || log.featureLevel < siteLogLevel) return undefined
+    if (log === undefined) return undefined
     if (this.#settings && memberCount <= 2) return this.#settings.arbiter
     const name = log.status.configuration.pairing?.arbiter
     return name === undefined || (name === routerArbiter && memberCount > 2) ? undefined : this.named(name)

@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from '../../test/lab/until.ts'
-import { siteLogLevel } from '../log/codec/feature-level.ts'
 import { snapshot } from '../log/codec/fields.ts'
 import { type Claim, type Grant, grantAfter, routerArbiter } from '../pair/arbiter.ts'
 import { TestCluster } from './test/cluster.ts'
@@ -43,7 +42,6 @@ async function startPair(name = 'witness'): Promise<{ cluster: TestCluster; arbi
   cluster.setMembers('12')
   await cluster.start('1')
   await cluster.start('2')
-  await (await cluster.settled('1/2')).log.raiseFeatureLevel(siteLogLevel)
   await write(cluster, '12/', 'both')
   return { cluster, arbiter }
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../clock/clock.ts'
 import { Throttle } from '../concurrency/throttle.ts'
-import { commonFeatureLevel, generalFeatureLevel, knownFeatureLevel } from '../log/codec/feature-level.ts'
+import { knownFeatureLevel, previousFeatureLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import type { NodeId } from '../raft/entry.ts'
@@ -84,18 +84,10 @@ export class VoterController {
     return this.#heldBack
   }
 
-  /** On the leader: the highest feature level that all members have reported. 0 while a report is missing. */
-  get commonLevel(): number {
-    const { self, source } = this.#options
-    const reports = this.#options.reports()
-    const own = Math.min(this.#options.knownFeatureLevel ?? knownFeatureLevel, this.#heldLevel)
-    return commonFeatureLevel(source.members().map(({ id }) => (id === self ? own : reports.get(id)?.featureLevel)))
-  }
-
   /**
    * On the leader: raises the feature level, after which only builds that know it can take part. If that would exclude
-   * members, it changes nothing and returns them. A member that has been silent for `replaceAfterMs` is ignored: it
-   * asks to be upgraded when it returns.
+   * members, it changes nothing and returns them. A member that has been silent for long is ignored: it asks to be
+   * upgraded when it returns.
    */
   async requireLevel(level: number): Promise<Lagging[]> {
     const { log } = this.#options
@@ -105,26 +97,35 @@ export class VoterController {
     return lagging
   }
 
-  get #heldLevel(): number {
-    return this.#options.heldLevel?.() ?? Infinity
-  }
-
   /** On the leader: the members that would prevent `requireLevel`. */
   laggingBehind(level: number): Lagging[] {
     this.check()
-    const { self, source, clock, heardMs } = this.#options
     if (this.#leadership === undefined) throw new StoreError('NoQuorum', 'this node is not the leader')
-    if (this.#heldLevel < level) return [{ id: self, isOlder: true, isHeld: true }]
-    const { sinceMs } = this.#leadership
+    return this.#lagging(level)
+  }
+
+  #lagging(level: number): Lagging[] {
+    const { self, source, clock, heardMs, heldLevel } = this.#options
+    if ((heldLevel?.() ?? Infinity) < level) return [{ id: self, isOlder: true, isHeld: true }]
+    const { sinceMs } = this.#leadership!
     const reports = this.#options.reports()
     return source.members().flatMap(({ id, joinedMs }) => {
       const known = reports.get(id)?.featureLevel
       // The clock that recorded the join may have been ahead.
       const joinedForMs = Math.abs(clock.nowMs() - joinedMs)
       const silentForMs = Math.min(joinedForMs, clock.monotonicMs() - Math.max(sinceMs, heardMs(id) ?? 0))
-      if (id === self || (known ?? 0) >= level || silentForMs >= this.#rules.replaceAfterMs) return []
-      return [{ id, isOlder: known !== undefined }]
+      const isOlder = known !== undefined
+      if (id === self || (known ?? 0) >= level || silentForMs >= this.#patienceMs(level, isOlder)) return []
+      return [{ id, isOlder }]
     })
+  }
+
+  /** How long a silent member holds a level back. */
+  #patienceMs(level: number, hasReported: boolean): number {
+    if (level > previousFeatureLevel) return this.#rules.replaceAfterMs
+    // Every supported release reads this level, so the wait only has to show that the member is offline. A member that
+    // has reported a lower level may miss one pulse.
+    return (hasReported ? 2 : 1) * this.#options.heartbeatGapMs + this.#rules.presentMs
   }
 
   /** Call it about once a second. */
@@ -158,8 +159,9 @@ export class VoterController {
     const { status } = log
     if (status.isChangingConfiguration || status.isTransferring) return
     const members = this.#facts(status)
-    if (members.length === 0 || this.#changesMembers(status, members)) return
-    this.#raiseLevel(members)
+    if (members.length === 0) return
+    this.#raiseToPreviousLevel()
+    if (this.#changesMembers(status, members)) return
     if (this.#movesLeadership(status, members) || this.#heldBack.size > 0) return
     const isSettled = ({ id, isCaughtUp, silentForMs }: MemberFacts): boolean =>
       isCaughtUp && silentForMs === 0 && !this.#missingSinceMs.has(id)
@@ -247,14 +249,11 @@ export class VoterController {
     return false
   }
 
-  /** Raises the feature level once every member, including silent ones, has reported that it knows the level. */
-  #raiseLevel(members: MemberFacts[]): void {
-    const { self, log, logger } = this.#options
-    const reports = this.#options.reports()
-    const own = Math.min(this.#options.knownFeatureLevel ?? generalFeatureLevel, this.#heldLevel)
-    const common = commonFeatureLevel(members.map(({ id }) => (id === self ? own : reports.get(id)?.featureLevel)))
-    const level = Math.min(common, own)
-    if (level <= log.featureLevel || this.#isRaising) return
+  /** Raises the cluster to the level of the previous release, as soon as no member holds it back. */
+  #raiseToPreviousLevel(): void {
+    const { log, logger } = this.#options
+    const level = Math.min(this.#options.knownFeatureLevel ?? knownFeatureLevel, previousFeatureLevel)
+    if (level <= log.featureLevel || this.#isRaising || this.#lagging(level).length > 0) return
     this.#isRaising = true
     logger.info('the feature level is raised', { from: log.featureLevel, to: level })
     log

@@ -2,7 +2,7 @@ import { type Clock, systemClock } from '../clock/clock.ts'
 import { Consensus, type ConsensusOptions } from '../consensus/consensus.ts'
 import type { MemberSource } from '../consensus/members.ts'
 import type { Links } from '../link/links.ts'
-import { compactStorageLevel } from '../log/codec/feature-level.ts'
+import { previousFeatureLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import { classIn } from '../store/operation.ts'
@@ -37,7 +37,7 @@ export interface StoreOptions extends Pick<ReplicatedStoreOptions, 'retention' |
   createsLog: boolean
   /** Whether this node has opened a log before. It then does not replace a missing log with an empty one. */
   hadLog?: boolean
-  /** The feature level of a new log, which decides its format. The default is the compact format. */
+  /** The feature level of a new log. The default lets nodes of the previous release take part. */
   newLogLevel?: number
   /** Runs between the opening of the log and that of the store. */
   logOpened?(log: MemberLog): Promise<void>
@@ -110,7 +110,7 @@ export class Replication {
     prepare: (opened: OpenStore) => Promise<Prepared>,
   ): Promise<OpenStore & Prepared> {
     const { files, log: logger, failed } = this.#options
-    const { retention, attribute, observer, viewSetAside, outvoted, newLogLevel = compactStorageLevel } = options
+    const { retention, attribute, observer, viewSetAside, outvoted, newLogLevel = previousFeatureLevel } = options
     this.#listeners = { viewSetAside }
     const log = await this.consensus.open(options.createsLog, options.hadLog)
     await options.logOpened?.(log)
@@ -129,8 +129,7 @@ export class Replication {
       failed,
     })
     const prepared = await prepare({ log, store })
-    // A new cluster has no node of an earlier release, so the level can be raised without waiting. If this fails, the first
-    // feature that needs a higher level raises it.
+    // A new log has no other member, so the level can be raised without waiting.
     if (prepared.isNew && log.featureLevel < newLogLevel) {
       await log.raiseFeatureLevel(newLogLevel).catch((error: Error) => {
         logger.info('the feature level is not raised yet', { error: error.message })
