@@ -96,8 +96,6 @@ export interface WorkerOptions extends LabelsAndTaints {
   /** The Node's first address, if it has no other ExternalIP of that family. It does not change status.hostIP. */
   fallbackExternalIp?: () => string | undefined
   externalAddresses?: () => readonly string[]
-  /** See MachineOptions. Absent: there is no other release. */
-  tellsPrivateApart?: () => boolean
   /** Image archives loaded at start (air-gapped sites). */
   imageDirectory?: string
   /** Folder or file with pods of this node's own, which run without the cluster. Absolute; need not be there. */

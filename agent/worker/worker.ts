@@ -122,7 +122,6 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
     externalIps: options.externalIps,
     limits: options.limits,
     externalAddresses: options.externalAddresses ?? (() => []),
-    tellsPrivateApart: options.tellsPrivateApart ?? (() => true),
     runtimeVersion: `${version.runtimeName}://${version.runtimeVersion.replace(/~.*/, '')}`,
   })
   const serviceInformer = createInformer(client, services, { log })

@@ -37,7 +37,7 @@ test("a namespace's usage comes from all nodes, and only its own users see it", 
   expect(await first.ask('usage')).toMatch(/^memory +[\d.]+ [MGT]iB/m)
 })
 
-test('programs find the LAN addresses in the Nodes of a new cluster, and not in those of an upgraded one', async () => {
+test('programs find the LAN addresses in the Nodes', async () => {
   const fields = [
     '.status.addresses[0].address',
     '.metadata.annotations.network\\.rook\\.io/mon-ip',
@@ -48,13 +48,6 @@ test('programs find the LAN addresses in the Nodes of a new cluster, and not in 
   await first.kubectl(['annotate', 'node', 'second', '--overwrite', 'network.rook.io/mon-ip=192.168.8.12'])
   await untilEqual('the first node', addressesOf('first'), '192.168.7.11, 192.168.7.11, 10.44.0.1 192.168.7.11')
   await untilEqual('the second node', addressesOf('second'), '192.168.7.12, 192.168.8.12, 10.44.0.2 192.168.7.12')
-  await first.kubectl(['delete', 'configmap', 'skein-safeguards', '-n', 'kube-system'])
-  await untilEqual('as in earlier releases', addressesOf('first'), '10.44.0.1, , 10.44.0.1 192.168.7.11')
-  await untilEqual(
-    "the administrator's choice",
-    addressesOf('second'),
-    '10.44.0.2, 192.168.8.12, 10.44.0.2 192.168.7.12',
-  )
 })
 
 /** Counts the unencrypted packets for pods that pass the first server's network interface during the action. */

@@ -86,8 +86,7 @@ const installer = (name: string, spec: HelmChartSpec, config?: HelmChartConfigSp
     }),
   )
 const install = (...args: Parameters<typeof installer>) => installer(...args)().message
-const uninstall = (name: string, keepsData = true) =>
-  podFor(uninstallInputs(helmChart('default', name), keepsData))().message
+const uninstall = (name: string) => podFor(uninstallInputs(helmChart('default', name)))().message
 const shown = (name: string) => t.client.resource(configmaps, 'default').get(name)
 const revisions = async (name: string) =>
   (await t.client.resource(secrets, 'default').list({ labelSelector: `name=${name}` })).items.map(
@@ -156,16 +155,15 @@ test('a release is adopted in place at its version, and only by a matching HelmC
   expect((await shown('old')).data!.version).toBe('2.0.0')
 })
 
-test('without a version, a change of the values upgrades only a cluster without the safeguards', async () => {
-  const versionAfter = async (spec: HelmChartSpec, keepsVersion: boolean) => {
-    const sources = { keepsVersion, secret: () => secret, configMap: () => undefined }
+test('without a version, a change of the values keeps the installed version', async () => {
+  const versionAfter = async (spec: HelmChartSpec) => {
+    const sources = { secret: () => secret, configMap: () => undefined }
     const chart = helmChart('default', 'pinned', { ...fromRepository, ...spec })
     expect(await podFor(installInputs(chart, sources))().message).toBe('')
     return (await shown('pinned')).data!.version
   }
-  expect(await versionAfter({ version: '1.0.0' }, true)).toBe('1.0.0')
-  expect(await versionAfter({ values: { a: 1 } }, true)).toBe('1.0.0')
-  expect(await versionAfter({ values: { a: 2 } }, false)).toBe('2.0.0')
+  expect(await versionAfter({ version: '1.0.0' })).toBe('1.0.0')
+  expect(await versionAfter({ values: { a: 1 } })).toBe('1.0.0')
 })
 
 test('an upgrade overwrites a change by hand, and a variable may be listed twice', async () => {
@@ -210,9 +208,6 @@ test('an uninstall keeps PVCs, CRDs and namespaces, and the next install adopts 
   expect(await kept()).toEqual(before)
   expect(await install('kept', { values: { extra } })).toBe('')
   expect(await kept()).toEqual(before)
-  expect(await uninstall('kept', false)).toBe('')
-  const { items: left } = await t.client.resource(persistentvolumeclaims, 'default').list()
-  expect(left.filter(({ metadata }) => !metadata!.deletionTimestamp)).toEqual([])
 })
 
 test('another server gets the password only on request, and a range works with oci:// entries', async () => {

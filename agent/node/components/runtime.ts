@@ -1,7 +1,6 @@
 import type { SiteSwitch } from '../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import type { Role } from '../../../mesh/link/links.ts'
-import { timeSetLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { NodeMesh } from '../../../mesh/node/index.ts'
 import type { ClusterView } from '../../cluster/cluster.ts'
 import { type ComponentSources, workerOptions } from '../../cluster/component-options.ts'
@@ -10,7 +9,6 @@ import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.t
 import { isEligibleNode } from '../../control/object/eligible-node.ts'
 import type { RunningNode, Started } from '../../framework/feature.ts'
 import { gauge } from '../../framework/metrics.ts'
-import { hasSafeguards } from '../../framework/settings.ts'
 import type { PodGates } from '../../framework/state/pod-gates.ts'
 import type { TrafficAttribution } from '../../framework/traffic-attribution.ts'
 import type { NetworkAccess } from '../../network/network-access.ts'
@@ -61,15 +59,13 @@ export async function start(
   const { hostIp, nodeIps } = node.options
   const { has: isOverlay } = new MeshAddresses(node.assignment)
   const lan = () => lanAddress(isOverlay, nodeIps, undefined, node.ranges.families[0]!.family)
-  // In an upgraded cluster, programs may depend on the addresses that they have always found.
-  const listsLan = () => hostIp === 'auto' && node.localApi && hasSafeguards(node.localApi.registry.view())
   const worker = await startWorker({
     ...workerOptions({ ...node, clock: mesh.clock }),
     client,
     isEdge: node.role === 'edge',
     isEligibleNode,
     lanAddress: hostIp === 'lan' ? lan : undefined,
-    fallbackExternalIp: () => (listsLan() ? lan() : undefined),
+    fallbackExternalIp: hostIp === 'auto' && node.role !== 'edge' ? lan : undefined,
     branch: node.siteSwitch,
     podGates: node.podGates,
     clockSkewMs: () => mesh.skewMs,
@@ -79,7 +75,6 @@ export async function start(
     isRenewalPaused: () =>
       !node.siteSwitch.isOnBranch && node.localApi?.registry.cache.leases.isPausedFor(nodeName) === true,
     failures: () => node.running.warnings.failures(),
-    tellsPrivateApart: () => mesh.featureLevel >= timeSetLevel,
     pageOfNode: (nodeName, path) => node.podStreams.nodePage(nodeName, path),
     signal: node.signal,
     runPull: node.attribution.transfers('images'),

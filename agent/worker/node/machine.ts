@@ -21,8 +21,6 @@ export interface MachineOptions {
   fallbackExternalIp?: () => string | undefined
   /** As they are now: they may change while the node runs. */
   externalAddresses: () => readonly string[]
-  /** False while nodes of release 0.1 may take part: they look for private addresses among the external ones. */
-  tellsPrivateApart: () => boolean
   /** e.g. `containerd://1.7.24`. */
   runtimeVersion: string
 }
@@ -39,14 +37,13 @@ export function readMachine(options: MachineOptions): MachineInfo {
     hostname: options.nodeName,
     get addresses() {
       const own = publicFirst(options.externalAddresses())
-      const isInternal = (address: string) => options.tellsPrivateApart() && isOnlyOurs(address)
-      const external = [...new Set([...(options.externalIps ?? []), ...own.filter((address) => !isInternal(address))])]
+      const external = [...new Set([...(options.externalIps ?? []), ...own.filter((address) => !isOnlyOurs(address))])]
       const lan = options.lanAddress?.() ?? unlessFamilyIn(external, options.fallbackExternalIp?.())
       return [
         // The first InternalIP must stay the overlay address: other nodes route by it, and scrapers connect to it.
         ...(lan ? [{ type: 'ExternalIP', address: lan }] : []),
         ...overlayAddresses(options).map((address) => ({ type: 'InternalIP', address })),
-        ...own.filter(isInternal).map((address) => ({ type: 'InternalIP', address })),
+        ...own.filter(isOnlyOurs).map((address) => ({ type: 'InternalIP', address })),
         ...external.filter((address) => address !== lan).map((address) => ({ type: 'ExternalIP', address })),
         { type: 'Hostname', address: hostname() },
       ]

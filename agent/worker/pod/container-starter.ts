@@ -5,7 +5,6 @@ import type { KubernetesObject } from '../../../api/object/object.ts'
 import type { ResourceRef } from '../../../api/object/resource-ref.ts'
 import { configmaps, runtimeclasses, secrets } from '../../../api/schema/generated/resources.ts'
 import type { Container, EphemeralContainer, Pod } from '../../../api/schema/generated/types/core-v1.ts'
-import { enablesSafeguards, safeguardsConfigMap, settingsNamespace } from '../../framework/settings.ts'
 import { containerConfig, sandboxConfig } from '../container-config/configuration.ts'
 import { podDns, podHostname } from '../container-config/dns.ts'
 import { containerEnvironment, environmentReferences } from '../container-config/environment.ts'
@@ -66,8 +65,6 @@ export interface StartSettings {
   containers: readonly ContainerState[]
   /** Called between making and starting it. */
   created(containerId: string): void
-  /** Records a warning event for the pod. */
-  warn(reason: string, message: string): void
 }
 
 /** Creates and starts a container; resolves to its ID. Throws StartError. */
@@ -109,7 +106,8 @@ export async function startContainer(
 async function prepare(parts: WorkerContext, pod: Pod, container: Container, settings: StartSettings) {
   const { attempt, sandbox, imageRef, volumes } = settings
   try {
-    await assertPoliciesApply(parts, pod, settings)
+    const bypass = pod.spec!.hostNetwork ? undefined : parts.policyBypass?.(settings.sandbox.ips)
+    if (bypass !== undefined) throw new Error(bypass)
     const image = await parts.images.find(imageRef)
     const fields = fieldContext(parts, pod, sandbox)
     const environment = await readEnvironment(parts, pod, container, { fields, volumes })
@@ -145,16 +143,6 @@ async function prepare(parts: WorkerContext, pod: Pod, container: Container, set
   } catch (error) {
     throw new StartError('CreateContainerConfigError', runtimeMessage(error))
   }
-}
-
-/** A cluster without the safeguards only gets an event. */
-async function assertPoliciesApply(parts: WorkerContext, pod: Pod, { sandbox, warn }: StartSettings): Promise<void> {
-  const bypass = pod.spec!.hostNetwork ? undefined : parts.policyBypass?.(sandbox.ips)
-  if (bypass === undefined) return
-  // A full peer of an older release does not let an edge node read this ConfigMap.
-  const found = await readAll(parts.client, configmaps, settingsNamespace, [safeguardsConfigMap]).catch(() => undefined)
-  if (enablesSafeguards(found?.get(safeguardsConfigMap))) throw new Error(bypass)
-  warn('NetworkPolicyBypassed', bypass)
 }
 
 /** Upstream: getTargetID. */

@@ -218,8 +218,7 @@ export class PodExecutor {
         this.#context.event('Normal', 'Created', `Container created`, container.name)
       }
       const { containers } = runtime
-      const warn = (reason: string, message: string) => this.#context.event('Warning', reason, message)
-      const settings = { attempt, sandbox, imageRef: image.imageRef, volumes: this.#volumes, containers, created, warn }
+      const settings = { attempt, sandbox, imageRef: image.imageRef, volumes: this.#volumes, containers, created }
       const id = await parts.creation.run(pod, this.#volumes, 'container', () =>
         startContainer(parts, pod, container, settings),
       )

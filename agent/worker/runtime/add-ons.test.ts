@@ -2,7 +2,7 @@ import { expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { configmaps, events, runtimeclasses } from '../../../api/schema/generated/resources.ts'
+import { runtimeclasses } from '../../../api/schema/generated/resources.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import { until } from '../../../test/lab/until.ts'
 import { mount, shareMounts } from '../host/mount.ts'
@@ -42,7 +42,7 @@ testOnNode('what add-ons and registries expect of a node', import.meta.path, { i
     for (const rate of ['20Mbit', '30Mbit']) expect(queues).toContain(`rate ${rate}`)
   })
 
-  test('with the safeguards, a replacing CNI configuration that bypasses NetworkPolicies starts no container', async () => {
+  test('a replacing CNI configuration that bypasses NetworkPolicies starts no container', async () => {
     const [own, other] = ['10-skein', '00-other'].map((name) => join(node.directory, `cni/${name}.conflist`))
     const { plugins, ...list } = JSON.parse(readFileSync(own!, 'utf8'))
     /** containerd reads a changed directory with a delay, which a new pod's address shows. */
@@ -55,18 +55,12 @@ testOnNode('what add-ons and registries expect of a node', import.meta.path, { i
         if (pod.status!.podIP!.startsWith(rangeStart.slice(0, -1))) return pod
       }
     }
-    await node.podWhen((await podIn('warned', '10.143.0.200', '10.143.0.0/24')).metadata!.name!, inPhase('Running'))
-    await until('the event', async () =>
-      (await node.client.resource(events).list()).items.some(({ reason }) => reason === 'NetworkPolicyBypassed'),
-    )
-    const safeguards = { metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } }
-    await node.client.resource(configmaps, 'kube-system').create(safeguards)
-    await node.createPod('refused', sleeper)
-    await node.podWhen('refused', (pod) => statusOf(pod)?.state?.waiting?.message?.includes('spec.podCIDR'))
+    const refused = (await podIn('refused', '10.143.0.200', '10.143.0.0/24')).metadata!.name!
+    await node.podWhen(refused, (pod) => statusOf(pod)?.state?.waiting?.message?.includes('spec.podCIDR'))
     await node.podWhen((await podIn('routed', '10.142.7.200', '10.142.7.0/24')).metadata!.name!, inPhase('Running'))
     expect(policyBypass(dirname(own!), '10.142.7.0/24', ['10.142.7.199'])).toContain('no route')
     rmSync(other!)
-    await node.remove('refused')
+    await node.remove(refused)
   })
 
   test.each(['nvidia', 'nvidia=relative', 'runc=/bin/crun', 'a=/a,a=/b'])('the handler %s is refused', (text) => {

@@ -20,7 +20,6 @@ import {
   splitKey,
 } from '../../../control/object/meta.ts'
 import type { KubernetesObject, ResourceRef } from '../../../control/object/types.ts'
-import { enablesSafeguards, safeguardsConfigMap, settingsNamespace } from '../../../framework/settings.ts'
 import { authorRefusal } from './authors.ts'
 import { chargedInputs } from './budget.ts'
 import { chartOfK3sBinding } from './k3s-binding.ts'
@@ -71,9 +70,7 @@ export class ChartJobs {
       await this.revoke()
       await this.deleteJobs()
     }
-    const safeguards = this.context.informers.of(configmaps).get(keyFor(settingsNamespace, safeguardsConfigMap))
-    const isSafe = enablesSafeguards(safeguards)
-    const inputs = isDeleting(chart) ? uninstallInputs(chart, isSafe) : this.#installInputs(chart, isSafe)
+    const inputs = isDeleting(chart) ? uninstallInputs(chart) : this.#installInputs(chart)
     const { installedInputs, jobName } = chart.status ?? {}
     if (installedInputs) {
       // Users who may only edit the namespace can delete or imitate the Job. That must not grant its role again.
@@ -164,12 +161,11 @@ export class ChartJobs {
     if (!this.#own(ref, object)) await writer.create(ref, object)
   }
 
-  #installInputs(chart: HelmChart, keepsVersion: boolean): JobInputs {
+  #installInputs(chart: HelmChart): JobInputs {
     const [problem] = problemsOf(chart)
     if (problem) throw new ChartError(`${problem.field}: ${problem.message}`)
     return chargedInputs(chart, this.context.informers.of(helmCharts).list(this.#namespace), (one) => ({
       config: this.#get(helmChartConfigs, nameOf(one))?.spec,
-      keepsVersion,
       secret: (name) => (name === secretName(nameOf(one)) ? undefined : this.#get(secrets, name)),
       configMap: (name) => this.#get(configmaps, name),
     }))

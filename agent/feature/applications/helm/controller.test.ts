@@ -7,11 +7,9 @@ import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import { createObject, updateObject } from '../../../../api/resource/write/write.ts'
 import {
   clusterrolebindings,
-  configmaps,
   customresourcedefinitions,
   jobs,
   namespaces,
-  persistentvolumeclaims,
   rolebindings,
   roles,
   secrets,
@@ -26,7 +24,6 @@ import { addNodes, type Fate, fakeNode } from '../../../control/test/fake-worker
 import { VirtualTime } from '../../../control/test/virtual-time.ts'
 import { admissionPlugins } from './admission.ts'
 import { controllers } from './controllers.ts'
-import { chartRisks } from './risks.ts'
 import { helmCrds } from './settings.ts'
 import {
   chartLabel,
@@ -159,32 +156,15 @@ test.each<[string, boolean, () => Promise<unknown>]>([
   expect([(await of(helmCharts).list()).items, await created(rolebindings), await created(jobs)]).toEqual([[], [], []])
 })
 
-test.each([true, false])('with safeguards %p, an uninstall keeps data or that is a risk', async (isOn) => {
-  const settings = { metadata: { name: 'skein-safeguards' }, data: { enabled: String(isOn) } }
-  await cluster.client.resource(configmaps, 'kube-system').create(settings)
-  await create()
-  await of(persistentvolumeclaims).create({
-    metadata: { name: 'data', annotations: { 'meta.helm.sh/release-name': 'till' } },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  })
-  await settle()
-  expect(chartRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ subject: 'shop/till' }])
-  fate = 'run'
-  await of(helmCharts).delete('till')
-  await settle()
-  const [inputs] = await created(secrets)
-  expect(JSON.parse(atob(inputs!.data!['request.json']!))).toMatchObject({ uninstall: true, keepsData: isOn })
-})
-
-test.each([true, false])('with safeguards %p, a chart keeps its version or that is a risk', async (isOn) => {
-  const settings = { metadata: { name: 'skein-safeguards' }, data: { enabled: String(isOn) } }
-  await cluster.client.resource(configmaps, 'kube-system').create(settings)
+test('a Job is told to keep the installed version, and to keep the data at an uninstall', async () => {
+  const request = async () => JSON.parse(atob((await created(secrets))[0]!.data!['request.json']!))
   fate = 'run'
   await of(helmCharts).create({ metadata: { name: 'till' }, spec: { chart: 'till', repo: 'https://charts.test' } })
   await settle()
-  const [inputs] = await created(secrets)
-  expect(JSON.parse(atob(inputs!.data!['request.json']!))).toMatchObject({ followsLatest: true, keepsVersion: isOn })
-  expect(chartRisks(cluster.api.registry.view()).risks).toMatchObject(isOn ? [] : [{ code: 'helm-chart-unpinned' }])
+  expect(await request()).toMatchObject({ followsLatest: true, keepsVersion: true })
+  await of(helmCharts).delete('till')
+  await settle()
+  expect(await request()).toMatchObject({ uninstall: true, keepsData: true })
 })
 
 test("another controller's CRD and HelmCharts are left alone until they are handed over", async () => {

@@ -4,7 +4,7 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 export const helm = defineFeature({
   name: 'helm',
   state: () => import('./settings.ts'),
-  warnings: () => [import('./warnings.ts'), import('./risks.ts')],
+  warnings: () => [import('./warnings.ts')],
   admission: () => import('./admission.ts'),
   controllers: () => import('./controllers.ts'),
   use: () => import('./use.ts'),

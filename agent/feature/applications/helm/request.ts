@@ -21,15 +21,15 @@ export interface JobRequest {
   /** Identifies the HelmChart in a label of the release. */
   owner: string
   uninstall?: boolean
-  /** The uninstall leaves PVCs, PVs, CRDs and Namespaces. */
-  keepsData?: boolean
+  /** The uninstall leaves PVCs, PVs, CRDs and Namespaces. The Job of release 0.6.0 deletes them without this field. */
+  keepsData?: true
   /** Of everything that affects the release. */
   hash: string
   version?: string
   /** The repository chooses the version. */
   followsLatest?: boolean
-  /** The repository chooses only at the first install. */
-  keepsVersion?: boolean
+  /** The repository chooses only at the first install. The Job of release 0.6.0 needs this field. */
+  keepsVersion?: true
   failurePolicy?: string
   serverSide?: string
   takeOwnership?: boolean
@@ -57,8 +57,6 @@ export interface JobInputs {
 /** Objects of the HelmChart's own namespace. */
 export interface Sources {
   config?: HelmChartConfigSpec
-  /** The cluster has the safeguards. */
-  keepsVersion?: boolean
   secret(name: string): Secret | undefined
   configMap(name: string): ConfigMap | undefined
 }
@@ -73,7 +71,7 @@ const hashOf = (...values: unknown[]): string => Bun.SHA256.hash(canonicalJson(v
 const switches = (flags: Record<string, unknown>): string[] => Object.keys(flags).filter((flag) => flags[flag])
 
 /** Whether neither `version` nor the chart's URL names a version. */
-export const followsLatest = ({ version, chart = '' }: HelmChartSpec): boolean =>
+const followsLatest = ({ version, chart = '' }: HelmChartSpec): boolean =>
   !version && !/^https?:|[:@][^/]{1,200}$/.test(chart)
 
 function missing(field: string, what: string): never {
@@ -90,12 +88,12 @@ function releaseOf(chart: HelmChart) {
   }
 }
 
-export function uninstallInputs(chart: HelmChart, keepsData: boolean): JobInputs {
-  const request = {
+export function uninstallInputs(chart: HelmChart): JobInputs {
+  const request: JobRequest = {
     ...releaseOf(chart),
     timeout: chart.spec?.timeout || '5m',
     uninstall: true,
-    keepsData,
+    keepsData: true,
     hash: 'uninstall',
   }
   return { request, files: {}, fullHash: hashOf(chart.spec) }
@@ -129,13 +127,13 @@ export function installInputs(chart: HelmChart, sources: Sources): JobInputs {
     values.flatMap(({ identity }) => identity),
   )
   const access = chartContent ? undefined : accessOf(spec, sources)
-  const request = {
+  const request: JobRequest = {
     ...settings,
     hash,
     failurePolicy,
     timeout: spec.timeout || '5m',
     followsLatest: followsLatest(spec),
-    keepsVersion: sources.keepsVersion,
+    keepsVersion: true,
     pullArguments: access && [...access.flags, ...locationOf(spec)],
     upgradeArguments: [...valueFlags, ...flags],
     sharesClusterObjects: stackOfChart(chart) ? true : undefined,

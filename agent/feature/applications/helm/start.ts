@@ -7,7 +7,6 @@ import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import { embeddedClients } from '../../../payload/embedded.ts'
 import { inputsLabel } from './objects.ts'
-import { chartRisks } from './risks.ts'
 import { type HelmChart, helmCharts, helmNodeLabel, readyConditionOf, stackOfChart } from './shared/kind.ts'
 import { helmChartFailed } from './warnings.ts'
 
@@ -45,7 +44,6 @@ export async function start({ options, assignment: { nodeName }, localApi, log }
       charts().flatMap(({ namespace, name, phase, stack }) =>
         phase === 'Failed' && !stack ? helmChartFailed(namespace, name) : [],
       ),
-    risks: () => chartRisks(localApi.registry.view()),
     metrics: () =>
       charts().flatMap(({ namespace, name, phase }) => [
         gauge(

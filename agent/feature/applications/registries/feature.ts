@@ -6,7 +6,7 @@ export const registries = defineFeature({
   name: 'registries',
   flags: registryFlags,
   state: () => import('./settings.ts'),
-  warnings: () => [import('./warnings.ts'), import('./risks.ts')],
+  warnings: () => [import('./warnings.ts')],
   hooks: { checkHost: () => import('./check-host.ts') },
   load: () => import('./start.ts'),
   edge: {

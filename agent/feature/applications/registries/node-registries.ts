@@ -16,7 +16,6 @@ import { HostsDirectory } from './hosts-directory.ts'
 import { isRegistryHost, parseEndpoint, parseRegistries, type Registries } from './parse-registries.ts'
 import { credentialsOf, type PlannedEndpoint, planPull } from './pull-plan.ts'
 import { type Redirector, startRedirector } from './redirector.ts'
-import { loginUnlimited } from './risks.ts'
 import { SavedRegistries } from './saved-registries.ts'
 import { parseRegistriesSecret } from './settings.ts'
 import { type Problem, Source } from './source.ts'
@@ -27,8 +26,6 @@ export interface NodeRegistriesOptions {
   /** A flag has named the file, so it must exist. */
   isFileRequired: boolean
   secret(): Secret | undefined
-  /** Undefined for `skein check`, which does not know the cluster. */
-  hasSafeguards?(): boolean
   /** The administrator's certs.d. Undefined with an external runtime. */
   certsDirectory: string | undefined
   usesOnlyMirrors: boolean
@@ -100,10 +97,6 @@ export class NodeRegistries {
     return [...this.#read().mirrors.values()].some(({ rewrites }) => rewrites.length > 0)
   }
 
-  risks(): Warning[] {
-    return this.#read().configs.get('*')?.credentials && !this.#options.hasSafeguards?.() ? [loginUnlimited()] : []
-  }
-
   warnings(): Warning[] {
     return this.problems()
       .slice(0, 10)
@@ -113,7 +106,7 @@ export class NodeRegistries {
   problems(): Problem[] {
     const { mirrors, configs } = this.#read()
     const problems = Object.values(this.#sources).flatMap((source) => source.problems)
-    if (configs.get('*')?.credentials && mirrors.size === 0 && this.#options.hasSafeguards?.())
+    if (configs.get('*')?.credentials && mirrors.size === 0)
       problems.push({
         subject: '*',
         text: 'the login under "*" in registries.yaml goes only to hosts that mirrors lists, and there are none: replace "*" with the registry\'s name',
@@ -143,7 +136,7 @@ export class NodeRegistries {
   }
 
   #plan(host: string): PlannedEndpoint[] {
-    return planPull(this.#read(), host, this.#options.usesOnlyMirrors, this.#options.hasSafeguards?.())
+    return planPull(this.#read(), host, this.#options.usesOnlyMirrors)
   }
 
   #read(): Registries {

@@ -10,14 +10,9 @@ export interface PlannedEndpoint extends Endpoint, HostConfig {
 
 /**
  * The endpoints for the images of one registry, in the order in which they are tried. A plan with a `fault` must not be used. Pure.
- * @param limitsLogin keeps the login under `*` from a registry that only the pod names
+ * A registry that only the pod names does not get the login under `*`.
  */
-export function planPull(
-  { mirrors, configs }: Registries,
-  host: string,
-  usesOnlyMirrors: boolean,
-  limitsLogin = false,
-): PlannedEndpoint[] {
+export function planPull({ mirrors, configs }: Registries, host: string, usesOnlyMirrors: boolean): PlannedEndpoint[] {
   const own = parseEndpoint(host)!
   const mirror = mirrors.get(registryName(host)) ?? mirrors.get('*')
   const { endpoints = [], rewrites = [], fault } = mirror ?? {}
@@ -32,7 +27,7 @@ export function planPull(
     return {
       ...endpoint,
       ...(named ?? configs.get('*')),
-      ...(limitsLogin && !named && !isListed && { credentials: undefined }),
+      ...(!named && !isListed && { credentials: undefined }),
       rewrites: endpoint.url === own.url ? [] : rewrites,
       isImplicit: endpoint === own,
     }

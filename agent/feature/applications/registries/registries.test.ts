@@ -12,14 +12,12 @@ import { compileRewrite } from './rewrite.ts'
 let root: string
 let file: string
 let secret: Secret | undefined
-let hasSafeguards: boolean
 let node: NodeRegistries
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'skein-registries-'))
   file = join(root, 'registries.yaml')
   secret = undefined
-  hasSafeguards = false
   restart()
 })
 
@@ -28,7 +26,6 @@ function restart(): void {
     file,
     isFileRequired: false,
     secret: () => secret,
-    hasSafeguards: () => hasSafeguards,
     certsDirectory: join(root, 'certs.d'),
     usesOnlyMirrors: false,
     savedFile: join(root, 'saved.json'),
@@ -139,16 +136,15 @@ test('an invalid file fails pulls, unless it was valid before', async () => {
   expect(warnings()).toContain('previous settings')
 })
 
-test.each([true, false])('with safeguards %p, the login under "*" goes to listed hosts or is a risk', async (isOn) => {
-  hasSafeguards = isOn
+test('the login under "*" goes only to listed hosts', async () => {
   const login = 'configs: { "*": { auth: { username: a, password: b } } }'
   const receivers = async (image: string) => (await prepare(image)).map(({ serverAddress }) => serverAddress)
   writeFileSync(file, `mirrors: { "*": { endpoint: [cache.test] }, own.test: }\n${login}`)
-  expect(await receivers('other.test/app')).toEqual(['https://cache.test', ...(isOn ? [] : ['https://other.test'])])
+  expect(await receivers('other.test/app')).toEqual(['https://cache.test'])
   expect(await receivers('own.test/app')).toEqual(['https://own.test'])
-  expect([node.risks().length, warnings()]).toEqual([isOn ? 0 : 1, ''])
+  expect(warnings()).toBe('')
   writeFileSync(file, login)
-  expect(warnings().includes('replace "*"')).toBe(isOn)
+  expect(warnings()).toContain('replace "*"')
 })
 
 test('a faulty entry fails only the pulls that need it', async () => {

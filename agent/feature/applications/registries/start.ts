@@ -1,21 +1,16 @@
 import { setTimeout } from 'node:timers/promises'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import type { Replica } from '../../../../api/remote/replica.ts'
 import { secrets } from '../../../../api/schema/generated/resources.ts'
+import type { Secret } from '../../../../api/schema/generated/types/core-v1.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { ValueOf } from '../../../framework/flags.ts'
 import { createInformerOnUse, type InformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
-import {
-  enablesSafeguards,
-  hasSafeguards,
-  safeguardsConfigMap,
-  settingsNamespace,
-} from '../../../framework/settings.ts'
+import { settingsNamespace } from '../../../framework/settings.ts'
 import type { WorkerOptions } from '../../../worker/worker-options.ts'
 import type { registryFlags } from './flags.ts'
-import { localOptions, NodeRegistries, type NodeRegistriesOptions } from './node-registries.ts'
+import { localOptions, NodeRegistries } from './node-registries.ts'
 import { registriesSecret } from './settings.ts'
 
 interface Needs extends ComponentSources {
@@ -31,34 +26,23 @@ export async function start(node: Needs & { localApi: LocalApi }): Promise<Start
   const selection = { namespace: settingsNamespace, name: registriesSecret, log: node.log }
   const { registry } = node.localApi
   const informer = createInformerOnUse(registry, node.localApi.client('system:skein:registries'), secrets, selection)
-  return open(node, informer, {
-    secret: () => informer.list().find(({ type }) => type === 'Opaque'),
-    hasSafeguards: () => hasSafeguards(registry.view()),
-  })
+  return open(node, informer)
 }
 
 /** An edge node may not read the cluster's Secret, so it has only its own file. */
-export async function startOnEdge(node: Needs & { apiReplica: Replica }): Promise<Started<Gives>> {
-  const { apiReplica } = node
-  const source = { synced: () => apiReplica.loaded, stop() {} }
-  return open(node, source, {
-    secret: () => undefined,
-    hasSafeguards: () => enablesSafeguards(apiReplica.get('configmaps', settingsNamespace, safeguardsConfigMap)),
-  })
+export async function startOnEdge(node: Needs): Promise<Started<Gives>> {
+  return open(node, undefined)
 }
 
-function open(
-  { options, directory }: Needs,
-  source: Pick<InformerOnUse<never>, 'synced' | 'stop'>,
-  stored: Pick<NodeRegistriesOptions, 'secret' | 'hasSafeguards'>,
-): Started<Gives> {
-  const registries = new NodeRegistries({ ...localOptions(options, directory), ...stored })
+function open({ options, directory }: Needs, informer: InformerOnUse<Secret> | undefined): Started<Gives> {
+  const secret = () => informer?.list().find(({ type }) => type === 'Opaque')
+  const registries = new NodeRegistries({ ...localOptions(options, directory), secret })
   let synced: Promise<unknown> | undefined
   return {
     gives: {
       hasRewrites: () => registries.hasRewrites,
       async preparePull(image, directories, containerd) {
-        synced ??= Promise.race([source.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
+        synced ??= Promise.race([informer?.synced(), setTimeout(syncTimeoutMs, undefined, { ref: false })])
         await synced
         const credentials = await registries.prepare(image, directories)
         // A rewrite is a redirect from loopback. The destination policy refuses it if the mirror is private or has no TLS.
@@ -74,9 +58,8 @@ function open(
       ),
     ],
     warnings: () => registries.warnings(),
-    risks: () => ({ risks: registries.risks() }),
     stop() {
-      source.stop()
+      informer?.stop()
       return registries.stop()
     },
   }

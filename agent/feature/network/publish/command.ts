@@ -43,8 +43,6 @@ const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
   summary: 'list the published objects of all namespaces, with their state',
   examples: { 'skein publish list': 'Show whether each published object can be reached.' },
-  ignoredFlags: ['--namespace'],
-  ignoredArguments: Infinity,
   async run(flags, _args, context) {
     const { published } = await askNode(flags, listPublishedCall)
     const rows = published.map(({ namespace, object, status }) => [namespace, object, status])
@@ -62,7 +60,6 @@ const remove: Subcommand<Flags> = {
   summary: 'stop publishing an Ingress or Service',
   description: 'Open connections through the public host are closed.',
   examples: { 'skein publish remove ingress/shop': 'Stop publishing all hosts of the Ingress.' },
-  ignoredArguments: Infinity,
   declare: declareObject,
   async run(flags, [object = ''], context) {
     const state = await askNode(flags, setPublishedCall, { object, namespace: flags.namespace })
@@ -75,8 +72,6 @@ const key: Subcommand<RunningNodeFlags> = {
   name: 'key',
   summary: 'print the public key by which a rendezvous allows this cluster to publish',
   examples: { 'skein publish key': 'Print the key. It is the same on every node, and it is not a secret.' },
-  ignoredFlags: ['--namespace'],
-  ignoredArguments: Infinity,
   async run(flags, _args, context) {
     const { key } = await askNode(flags, listPublishedCall)
     printResult(context, { key }, key)

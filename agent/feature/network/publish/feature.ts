@@ -14,7 +14,6 @@ export const publish = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./risks.ts')],
   use: () => import('./use.ts'),
   load: () => import('./start.ts'),
   edge: { note: 'Ends no tunnels of published applications.' },

@@ -25,7 +25,7 @@ const ingress = (namespace: string, host: string, text?: string): Published => (
 
 test.each<[Published[], string]>([
   [[service('a', 'True')], '22>22 80>80'],
-  [[service('a', '2222:ssh, 80 Shop.example')], '2222>22 80>80 shop.example>proxy'],
+  [[ingress('a', 'shop.example'), service('a', '2222:ssh, 80 Shop.example')], '2222>22 80>80 shop.example>proxy'],
   [[service('a', '80,53')], '80>80 "53" matches no TCP port'],
   [[service('a', 'yes')], '"yes" cannot be published'],
   [[service('a', '')], 'it has no host or TCP port'],
@@ -45,10 +45,10 @@ test.each<[Published[], string]>([
   )
 })
 
-test('with the safeguards, a name needs an owner', () => {
+test('a name needs an owner', () => {
   const all = [ingress('a', 'shop.example', 'shop.example, any.example')]
   const owners = new HostOwners(storedObjects(all.map(({ object }) => object)))
-  expect(readPublications(all, { slices: () => [] }, owners, true)).toMatchObject([
+  expect(readPublications(all, { slices: () => [] }, owners)).toMatchObject([
     { routes: [{ route: 'shop.example' }], faults: [expect.stringContaining('has the host any.example')] },
   ])
 })

@@ -89,13 +89,12 @@ export function readPublications(
   all: readonly Published[],
   access: Pick<NetworkAccess, 'slices'> & Partial<Pick<NetworkAccess, 'portOwners'>>,
   hostOwners: HostOwners,
-  needsOwner = false,
 ): Publication[] {
   const age = ({ object }: Published) => `${object.metadata?.creationTimestamp} ${keyOf(object)}`
   const sorted = all.toSorted((one, other) => (age(one) < age(other) ? -1 : 1))
   const owners = portHolders(sorted, access.portOwners?.())
   const claim = (route: Route, { object }: Published): string | undefined => {
-    if (typeof route === 'string') return hostOwners.publishRefusal(route, object, needsOwner)
+    if (typeof route === 'string') return hostOwners.publishRefusal(route, object, true)
     const owner = `the service ${keyOf(object)}`
     return owners.get(route) === owner
       ? undefined

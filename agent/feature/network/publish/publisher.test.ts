@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { startLocalApi } from '../../../../api/local/local-api.ts'
-import { configmaps, namespaces, networkpolicies, services } from '../../../../api/schema/generated/resources.ts'
+import { namespaces, networkpolicies, services } from '../../../../api/schema/generated/resources.ts'
 import { systemClock as clock } from '../../../../mesh/clock/clock.ts'
 import { silentLogger as log } from '../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../mesh/store/test/memory.ts'
@@ -66,14 +66,13 @@ test('a service is told what came of its annotation, and not of the one before',
   )
 })
 
-test.each<[string, string | undefined, string, boolean]>([
-  ['10.44.0.1', undefined, 'the endpoint 10.44.0.1 is left out', false],
-  ['10.43.0.1', '10.43.0.1', 'the endpoint 10.43.0.1 is left out', false],
-  ['10.44.0.1', '10.44.0.1', 'there is no reverse tunnel server', false],
-  ['192.168.77.20', undefined, 'there is no reverse tunnel server', false],
-  ['10.42.0.5', undefined, 'admit no client of port 2222', true],
-  ['10.42.0.5', undefined, 'there is no reverse tunnel server', false],
-])('an endpoint at %s, with a grant of %s: %s', async (address, granted, expected, safeguards) => {
+test.each<[string, string | undefined, string]>([
+  ['10.44.0.1', undefined, 'the endpoint 10.44.0.1 is left out'],
+  ['10.43.0.1', '10.43.0.1', 'the endpoint 10.43.0.1 is left out'],
+  ['10.44.0.1', '10.44.0.1', 'there is no reverse tunnel server'],
+  ['192.168.77.20', undefined, 'there is no reverse tunnel server'],
+  ['10.42.0.5', undefined, 'admit no client of port 2222'],
+])('an endpoint at %s, with a grant of %s: %s', async (address, granted, expected) => {
   const api = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'one' })
   const client = api.client('test')
   const annotations = granted ? { 'skein.local/allowed-addresses': granted } : undefined
@@ -82,10 +81,8 @@ test.each<[string, string | undefined, string, boolean]>([
   const object = await client
     .resource(services, 'shop')
     .create({ metadata, spec: { selector: { app: 'git' }, ports: [{ port: 22 }] } })
-  await client.resource(networkpolicies, 'shop').create({ metadata: { name: 'deny' }, spec: { podSelector: {} } })
-  await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
-  const settings = { metadata: { name: 'skein-safeguards' }, data: { enabled: String(safeguards) } }
-  await client.resource(configmaps, 'kube-system').create(settings)
+  if (address.startsWith('10.42.'))
+    await client.resource(networkpolicies, 'shop').create({ metadata: { name: 'deny' }, spec: { podSelector: {} } })
   const status = {
     conditions: [{ type: 'Ready', status: 'True' }],
     addresses: [{ type: 'InternalIP', address: '10.44.0.1' }],
@@ -129,7 +126,6 @@ test.each<[string, string | undefined, string, boolean]>([
   })
   publisher.changed()
   await until('it is told', () => told.length > 0).finally(() => publisher.stop())
-  expect(await publisher.risks()).toMatchObject(safeguards ? [] : [{ subject: 'shop/web' }])
   await api.stop()
   expect(told[0]).toContain(expected)
 })

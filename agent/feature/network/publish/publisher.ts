@@ -6,14 +6,12 @@ import { createWorkQueue } from '../../../../api/client/work-queue.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { timestamp } from '../../../../api/object/time.ts'
 import type { ClusterView } from '../../../../api/resource/definition.ts'
-import { ingresses, networkpolicies, nodes, pods, services } from '../../../../api/schema/generated/resources.ts'
+import { ingresses, nodes, pods, services } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Service } from '../../../../api/schema/generated/types/core-v1.ts'
 import { allowedAddressesAnnotation } from '../../../../api/schema/service/port-grants.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { startThread } from '../../../../mesh/thread/thread.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
-import type { Warning } from '../../../framework/warning.ts'
 import { joinHostPort } from '../../../network/address/address.ts'
 import type { FamilyRanges } from '../../../network/address/cluster-ranges.ts'
 import { EgressFilter } from '../../../network/address/egress-filter.ts'
@@ -45,7 +43,6 @@ import {
   sharedListeners,
   statusOf,
 } from './publication.ts'
-import { publishedUnchecked } from './risks.ts'
 import type { Endpoint, Target } from './tunnel-client.ts'
 import type { TunnelsCommand, TunnelsReport } from './tunnels.worker.ts'
 
@@ -126,20 +123,6 @@ export class Publisher {
     await this.#thread.stop()
   }
 
-  /** What the safeguards would refuse. */
-  async risks(): Promise<Warning[]> {
-    const [view, owners] = [this.#options.view(), await this.#options.hostOwners()]
-    if (hasSafeguards(view)) return []
-    return this.#publications.flatMap(({ object, routes }) => {
-      const name = routes.find(({ route }) => typeof route === 'string' && owners.publishRefusal(route, object, true))
-      if (name) return publishedUnchecked(keyOf(object), `the Ingress rules that have no host, as ${name.route}`)
-      const hasPolicies = view.list(networkpolicies, object.metadata!.namespace).length > 0
-      return hasPolicies && routes.some(({ to }) => to)
-        ? publishedUnchecked(keyOf(object), "a port whose clients bypass the namespace's NetworkPolicies")
-        : []
-    })
-  }
-
   get #node(): Node | undefined {
     return this.#options.access.nodes().find((node) => nameOf(node) === this.#options.nodeName)
   }
@@ -173,7 +156,7 @@ export class Publisher {
     await this.#hostPods.synced()
     if (this.#isStopped) return
     const { access, nodeName, nodeAddress: host, allowance, seed, runDirectory, serviceCidr, objects } = this.#options
-    this.#publications = readPublications(objects(), access, hostOwners, hasSafeguards(this.#options.view()))
+    this.#publications = readPublications(objects(), access, hostOwners)
     this.#services = new Set(this.#publications.flatMap(servicesOf))
     const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
     const reach = new EgressFilter(
@@ -208,7 +191,6 @@ export class Publisher {
   #targetsOf({ kind, object, routes, faults }: Publication, reach: EgressFilter): [Route, Target][] {
     const { access, nodeName, ignoresPolicies } = this.#options
     const view = this.#options.view()
-    const hasPolicies = hasSafeguards(view) && !ignoresPolicies
     const allowedFrom = kind === 'Service' ? sourceRangesOf(object) : undefined
     const facts = {
       family: serviceFamilies(object as Service)[0]!,
@@ -226,9 +208,9 @@ export class Publisher {
         faults.push(
           `the endpoint ${barred[0]!.address} is left out: published ports lead to pods and other machines, and to a node only if an administrator adds its address to the annotation ${allowedAddressesAnnotation} of the namespace`,
         )
-      const endpoints: Endpoint[] = hasPolicies
-        ? allowed.map((one) => withPolicies(view, object as Service, one))
-        : allowed
+      const endpoints: Endpoint[] = ignoresPolicies
+        ? allowed
+        : allowed.map((one) => withPolicies(view, object as Service, one))
       if (endpoints.some(({ admits }) => admits?.length === 0))
         faults.push(
           `the NetworkPolicies of its pods admit no client of port ${route}: allow the clients with an ipBlock`,

@@ -97,7 +97,6 @@ export async function start(node: Needs): Promise<Started> {
       owners?.stop()
       await loaded?.stop()
     },
-    risks: async () => ({ risks: (await (await publisher)?.risks()) ?? [] }),
     admin: [
       handle(listPublishedCall, async () => listPublished(objects(), seed())),
       handle(setPublishedCall, async (request) => setPublished(client, request)),

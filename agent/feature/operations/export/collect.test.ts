@@ -23,8 +23,8 @@ test('what is not in force in an upgraded cluster is not switched on in a new on
     ipaddresspools: [{ metadata: { name: 'of-tenant', namespace: 'shop' } }],
     namespaces: [{ metadata: { name: 'unbound', labels: { 'skein.local/site': 'lyon' } } }],
   })
-  expect(names).toEqual(['skein-failover', 'skein-port-mapping', 'skein-safeguards'])
-  expect(items).toMatchObject(Array(3).fill({ data: { enabled: 'false' } }))
+  expect(names).toEqual(['skein-failover', 'skein-port-mapping'])
+  expect(items).toMatchObject(Array(2).fill({ data: { enabled: 'false' } }))
 })
 
 test("a stack's own namespaces are left out, and a Node's settings are named", () => {
@@ -33,7 +33,7 @@ test("a stack's own namespaces are left out, and a Node's settings are named", (
     namespaces: ['till-lyon', 'adopted'].map((name) => ({ metadata: { name, labels } })),
     nodes: [{ metadata: { name: 'a', labels: { 'skein.local/ingress': 'false', 'skein.local/helm': 'true' } } }],
   })
-  expect(names.slice(0, -3)).toEqual(['adopted'])
+  expect(names.slice(0, -2)).toEqual(['adopted'])
   expect(omitted).toEqual(['skein.local/ingress="false" on the Node a'])
 })
 

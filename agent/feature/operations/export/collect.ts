@@ -5,7 +5,7 @@ import type { ClusterView } from '../../../../api/resource/definition.ts'
 import { configmaps, namespaces, nodes, secrets } from '../../../../api/schema/generated/resources.ts'
 import type { ConfigMap } from '../../../../api/schema/generated/types/core-v1.ts'
 import { isDeleting, keyOf, nameOf } from '../../../control/object/meta.ts'
-import { hasSafeguards, settingsNamespace } from '../../../framework/settings.ts'
+import { settingsNamespace } from '../../../framework/settings.ts'
 import type { DeclaredObject, DeclaredState } from '../../../framework/state/declaration.ts'
 import type { SettingsExport } from './rpc.ts'
 import { tidy, userSetNames } from './tidy.ts'
@@ -32,13 +32,12 @@ function secretKeysOf({ namespace, name, type }: DeclaredObject, view: ClusterVi
 }
 
 /** A label that an earlier release stored binds nothing, and must not do so in a new cluster. */
-function tidyNamespace(stored: ApiObject, view: ClusterView): ApiObject {
+function tidyNamespace(stored: ApiObject): ApiObject {
   const { [siteLabel]: _, ...labels } = stored.metadata.labels ?? {}
   const site = boundSiteOf(stored)
-  // Admission adds it to such a namespace when Flux applies it.
+  // Admission adds it when Flux applies the namespace.
   const { 'kustomize.toolkit.fluxcd.io/prune': prune, ...others } = stored.metadata.annotations ?? {}
-  const isDefault =
-    (site || hasSafeguards(view)) && prune === 'disabled' && 'kustomize.toolkit.fluxcd.io/name' in labels
+  const isDefault = prune === 'disabled' && 'kustomize.toolkit.fluxcd.io/name' in labels
   const annotations = isDefault ? others : stored.metadata.annotations
   return tidy(namespaces, {
     metadata: { ...stored.metadata, annotations, labels: { ...labels, ...(site && { [siteLabel]: site }) } },
@@ -90,7 +89,7 @@ export function collectSettings(
   const spaces = view
     .list(namespaces)
     .filter((one) => !isDeleting(one))
-    .map((one) => tidyNamespace(one, view))
+    .map(tidyNamespace)
     .filter((one) => used.has(nameOf(one)) || hasSettings(one))
   const titleOf = (one: ApiObject): string => `${one.kind} ${keyOf(one)}`
   const inOrder = (some: ApiObject[]): ApiObject[] => some.sort((a, b) => (titleOf(a) < titleOf(b) ? -1 : 1))

@@ -1,12 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../../api/local/test/memory-api.ts'
-import {
-  configmaps,
-  deployments,
-  namespaces,
-  pods,
-  serviceaccounts,
-} from '../../../../../api/schema/generated/resources.ts'
+import { deployments, pods, serviceaccounts } from '../../../../../api/schema/generated/resources.ts'
 import { imageIdAnnotation, type ServicePlan } from '../model/plan.ts'
 import { converted, web } from '../test/project.ts'
 import { up } from './up.ts'
@@ -62,10 +56,7 @@ test.each([
   expect(await run(after, ['/data'], recreates)).toContain('preparing volumes')
 })
 
-test("with the safeguards, replicas that would lose their image's volume are refused", async () => {
-  await api.client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
-  const safeguards = { metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } }
-  await api.client.resource(configmaps, 'kube-system').create(safeguards)
+test("replicas that would lose their image's volume are refused", async () => {
   const replicas = async () => (await api.client.resource(deployments, 'default').get('web')).spec!.replicas
   await run('')
   expect(await run('scale: 2', ['/data'])).toContain('would lose the image\'s volume "/data"')

@@ -1,9 +1,6 @@
-import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
-import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../../api/schema/generated/types/apps-v1.ts'
 import type { Container } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { enablesSafeguards, safeguardsConfigMap, settingsNamespace } from '../../../../framework/settings.ts'
 import { accountEntries, addAccounts, addImageHealth } from '../convert/image-settings.ts'
 import { addImageVolumes, unmountedPaths } from '../convert/image-volumes.ts'
 import { lookupPodOf, pullPodOf } from '../convert/one-off-pods.ts'
@@ -30,7 +27,7 @@ export async function* prepareImages(
     const isAwaited = needs.some((need) => need.service === service.name && need.condition === 'service_healthy')
     addImageVolumes(plan, service, volumes)
     const stored = await project.find(service.workload, '0')
-    await assertKeepsData(project, service, volumes, stored as Deployment | undefined)
+    assertKeepsData(service, volumes, stored as Deployment | undefined)
     const wasDisabled = stored?.metadata?.annotations?.[healthDisabledAnnotation] !== undefined
     addImageHealth(service, healthcheck, isAwaited || waitsForHealth || wasDisabled)
     if (isAwaited && service.imageHealth && service.unhealthyAfterSeconds === undefined)
@@ -43,20 +40,17 @@ export async function* prepareImages(
 }
 
 /** Replicas get no volumes for the image's directories. A service that already runs so is only warned about. */
-async function assertKeepsData(
-  { client }: StoredProject,
+function assertKeepsData(
   { name, replicas, workload }: ServicePlan,
   declared: string[],
   stored: Deployment | undefined,
-): Promise<void> {
+): void {
   if (replicas <= 1 || (stored?.spec?.replicas ?? 0) > 1) return
   const [path] = unmountedPaths(declared, workload.spec!.template.spec!.containers[0]!)
   if (path === undefined) return
-  const settings = client.resource(configmaps, settingsNamespace)
-  if (enablesSafeguards(await settings.get(safeguardsConfigMap, { resourceVersion: '0' }).catch(ignoreNotFound)))
-    throw new AdminRefusal(
-      `${name}: its replicas would lose the image's volume ${JSON.stringify(path)} at each restart, so no service was changed; run one replica, list this path under volumes to share it, or under tmpfs if it holds nothing to keep`,
-    )
+  throw new AdminRefusal(
+    `${name}: its replicas would lose the image's volume ${JSON.stringify(path)} at each restart, so no service was changed; run one replica, list this path under volumes to share it, or under tmpfs if it holds nothing to keep`,
+  )
 }
 
 async function* lookUpAccounts(project: StoredProject, service: ServicePlan): AsyncGenerator<Progress> {

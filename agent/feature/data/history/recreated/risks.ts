@@ -46,7 +46,7 @@ export const claimDropped = defineRisk(
   }),
 )
 
-/** Admission has not marked these objects, because they were last written without the safeguards. */
+/** Admission has not marked these objects, because an earlier release wrote them last. */
 export function pruningRisks(view: ClusterView): RiskFindings {
   const exposed = view
     .list(persistentvolumeclaims)

@@ -3,7 +3,6 @@ import type { Revision } from '../../../../../mesh/store/store.ts'
 import type { OperationPosition } from '../../../../../mesh/store/view/rows.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { commandOf, currentAuthor } from '../../../../framework/author/command-author.ts'
-import { hasSafeguards } from '../../../../framework/settings.ts'
 import { maxReadOperations } from '../model/log.ts'
 import { decodeOperationKind } from '../model/operation-message.ts'
 import { isByController, isOfStatus, type Outline, outlineOf, subjectOf } from '../model/origins.ts'
@@ -102,9 +101,9 @@ export async function lastChange(inquiry: QueryContext, namespace: string | unde
 const nodeUsers = ['admin', 'system:admin']
 
 /** For an `undo --last` that nobody has previewed: the last command may be one that a colleague has just run. */
-export function refuseColleaguesCommand({ rights, registry }: QueryContext, { author, revision }: Outline): void {
+export function refuseColleaguesCommand({ rights }: QueryContext, { author, revision }: Outline): void {
   const own = [rights.user.name, currentAuthor()?.user, ...nodeUsers]
-  if (own.includes(author.user) || !hasSafeguards(registry.view())) return
+  if (own.includes(author.user)) return
   throw new AdminRefusal(
     `the last command is by ${author.user}: to revert it, run skein undo ${revision} --command, or find your own with skein log`,
   )

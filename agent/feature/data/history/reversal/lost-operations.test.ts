@@ -29,19 +29,20 @@ test('undoing a creation does not delete an object whose later change is lost', 
 test('a lost change does not prevent the undoing of a later change', async () => {
   lose(await t.create(configmaps, { metadata: { name: 'a' } }))
   await t.create(configmaps, { metadata: { name: 'b' } })
-  await t.reverse({ last: true })
+  const { digest } = await t.reverse({ last: true }, undefined, true)
+  await t.reverse({ last: true, digest })
   expect(await messageOf(t.of(configmaps).get('b'))).toContain('not found')
 })
 
 test("undo --last on a node names the author of another person's command", async () => {
   await t.create(configmaps, { metadata: { name: 'a' } })
-  expect((await t.reverse({ last: true })).notes.join()).toContain('the last command is by alice')
+  const { digest, notes } = await t.reverse({ last: true }, undefined, true)
+  expect(notes.join()).toContain('the last command is by alice')
+  await t.reverse({ last: true, digest })
   expect((await t.reverse({ last: true })).notes.join()).not.toContain('the last command is by')
 })
 
-test("with the safeguards, undo --last reverts another person's command only after a preview", async () => {
-  const settings = t.cluster.client.resource(configmaps, 'kube-system')
-  await settings.create({ metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } })
+test("undo --last reverts another person's command only after a preview", async () => {
   const revision = await t.create(configmaps, { metadata: { name: 'a' } })
   expect(await messageOf(t.reverse({ last: true }))).toContain(`by alice: to revert it, run skein undo ${revision}`)
   const { digest } = await t.reverse({ last: true }, undefined, true)

@@ -9,7 +9,6 @@ import {
   roles,
 } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
-import { hasSafeguards } from '../../../../framework/settings.ts'
 import { rolesOf } from '../../../access/users/index.ts'
 import type { AddedProfile, addUserCall } from '../protocol/rpc.ts'
 import { addProfile } from './add-profile.ts'
@@ -75,7 +74,7 @@ export function grantRole(api: LocalApi, request: Omit<UserRequest, 'days'>, isR
   const [view, client] = [api.registry.view(), api.client('system:skein:connect')]
   const { kind, role } = resolveRole(view, request)
   const grant = { user, role, namespace }
-  const { metadata = {}, notes = [] } = hasSafeguards(view) && !force ? restrictionFor(view, grant) : {}
+  const { metadata = {}, notes = [] } = force ? {} : restrictionFor(view, grant)
   // An object's name cannot contain % or /, and the user's part must not contain the separator.
   const prefix = `skein:user:${user.replace(/[%/:~]/g, (one) => `~${one.charCodeAt(0).toString(16)}`)}:`
   const bindings = (within: string | undefined) =>

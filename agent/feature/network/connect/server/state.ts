@@ -1,8 +1,8 @@
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { clusterrolebindings, rolebindings } from '../../../../../api/schema/generated/resources.ts'
-import { SettingsSchema, safeguardsConfigMap } from '../../../../framework/settings.ts'
+import { safeguardsConfigMap } from '../../../../framework/settings.ts'
 import { type Declaration, settingsOfKind } from '../../../../framework/state/declaration.ts'
-import { configMapSettings } from '../../../../framework/state/objects.ts'
+import { managedConfigMap } from '../../../../framework/state/objects.ts'
 import type { StoreKeys } from '../../../../framework/state/store-keys.ts'
 
 export const profileKeys: StoreKeys = {
@@ -15,26 +15,11 @@ export const profileKeys: StoreKeys = {
 const ofUsers = <T extends KubernetesObject>(binding: T): T | undefined =>
   binding.metadata?.name?.startsWith('skein:user:') ? binding : undefined
 
-export const safeguardsSchema = new SettingsSchema({
-  keys: {
-    enabled: {
-      default: 'false',
-      parse: (text, reject) =>
-        text === 'true' || text === 'false' ? text === 'true' : reject('expected true or false'),
-    },
-  },
-})
-
 export const state = (): Declaration[] => [
   profileKeys,
-  configMapSettings(safeguardsConfigMap, safeguardsSchema, {
+  managedConfigMap(safeguardsConfigMap, 'the safeguards always apply, so remove it from your manifests', {
     edge: 'all',
-    about: 'Turns on the [safeguards](security.md#safeguards-of-new-clusters) in an upgraded cluster.',
-    // A new cluster would otherwise start with another value.
-    exportedData: (data) => ({ enabled: 'false', ...data }),
-    keys: {
-      enabled: 'Whether the safeguards apply. A new cluster starts with `true`.',
-    },
+    about: 'In an upgraded cluster, keeps the [safeguards](security.md#safeguards) on for nodes of release 0.6.0.',
   }),
   settingsOfKind(clusterrolebindings, { exported: ofUsers }),
   settingsOfKind(rolebindings, { exported: ofUsers }),

@@ -3,7 +3,6 @@ import { ensureBootstrapRoles } from '../../../../../api/auth/bootstrap.ts'
 import {
   clusterrolebindings,
   clusterroles,
-  configmaps,
   deployments,
   ingresses,
   namespaces,
@@ -14,7 +13,6 @@ import { grantRole } from './add-user.ts'
 import { tenantRisks } from './tenants.ts'
 
 let t: TestServer
-const settings = () => t.client.resource(configmaps, 'kube-system')
 
 beforeAll(async () => {
   t = await startTestServer()
@@ -25,7 +23,6 @@ beforeAll(async () => {
   })
   for (const name of ['shop', 'agents', 'old', 'till'])
     await t.client.resource(namespaces).create({ metadata: { name } })
-  await settings().create({ metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } })
 })
 afterAll(() => t.stop())
 
@@ -101,9 +98,8 @@ test('a role that would amount to root needs --force, and is then a risk', async
   expect(risks()).toEqual(['tenant-is-root agents'])
 })
 
-test('an upgraded cluster keeps its namespaces as they are, and shows the risks', async () => {
-  await settings().delete('skein-safeguards')
-  expect(await add('dan', 'old')).toContain('can run privileged pods')
+test('a namespace that is not restricted shows the risks', async () => {
+  expect(await add('dan', 'old', { force: true })).toContain('can run privileged pods')
   expect(risks()).toContain('tenant-is-root old')
   await deploy('old', privileged)
   const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
