@@ -12,7 +12,6 @@ import { dhtOf } from '../../mesh/swarm/dht-choice.ts'
 import { type AdminHandler, AdminRefusal, handle } from '../framework/admin-rpc.ts'
 import type { RunningNode } from '../framework/feature.ts'
 import { edgeTokenWarning } from './assignment/edge-token.ts'
-import { edgeNodesUse, siteTokensUse } from './assignment/state.ts'
 import type { OpenCluster } from './cluster.ts'
 import type { MemberOptions } from './flags.ts'
 import { joinReachWarning } from './own-addresses.ts'
@@ -123,8 +122,6 @@ async function create(
     throw new AdminRefusal(`a site's name must have ${siteNameRule}`)
   await assertWritable(sources)
   const { cluster, mesh } = sources
-  // A peer of an older release would give the keyring to whoever has the token.
-  if (isEdge) await cluster.levels.require(site === undefined ? edgeNodesUse : siteTokensUse)
   const { finding } = mesh
   const reach = dhtOf(finding) === 'none' ? undefined : { ...mesh.swarm.network.facts(), isMapped: finding.isMapped }
   const warnings = [joinReachWarning(cluster.waysToJoin(), reach), isEdge && edgeTokenWarning({ site }, nodes)]

@@ -6,7 +6,7 @@ import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import { configmaps, namespaces, services } from '../../api/schema/generated/resources.ts'
 import type { ConfigMap, Namespace, Service } from '../../api/schema/generated/types/core-v1.ts'
 import { failoverConfigMap } from '../control/controller/node/failover-settings.ts'
-import { portMappingConfigMap, safeguardsConfigMap, settingsNamespace } from '../framework/settings.ts'
+import { portMappingConfigMap, settingsNamespace } from '../framework/settings.ts'
 import type { ClusterAddresses } from './assignment/cluster-addresses.ts'
 
 /** Namespaces that every cluster has (upstream: pkg/controlplane/controller/systemnamespaces). */
@@ -21,7 +21,7 @@ export async function bootstrapCluster(client: Client, addresses: ClusterAddress
   await ensurePriorityClasses(client)
   // Only a new cluster has no Service. An upgraded cluster keeps its behaviour until an administrator enables these.
   if ((await client.resource(services).list({ limit: 1 })).items.length === 0) {
-    for (const name of [failoverConfigMap, portMappingConfigMap, safeguardsConfigMap]) {
+    for (const name of [failoverConfigMap, portMappingConfigMap]) {
       const metadata = { name, namespace: settingsNamespace }
       await ensure<ConfigMap>(client, configmaps, { metadata, data: { enabled: 'true' } })
     }

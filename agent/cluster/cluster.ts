@@ -1,6 +1,5 @@
 import type { LiveKeyring } from '../../mesh/identity/keys/live-keyring.ts'
 import type { NodeDirectory } from '../../mesh/identity/membership.ts'
-import { initialFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
 import type { Mesh, MeshReplica } from '../../mesh/node/index.ts'
 import type { ReplicaPolicies } from '../../mesh/node/replica.ts'
 import type { EncryptedStore } from '../../mesh/store/encryption/encrypted-store.ts'
@@ -55,9 +54,7 @@ export async function openCluster(options: ClusterOptions): Promise<OpenCluster>
     number: assignment.nodeNumber,
     liveKeyring,
     hadLog: hadLog(directory, options.keyring),
-    newLogLevel: initialFeatureLevel,
-    firstEntries: ({ store, log }) =>
-      writeFirstEntries(store, log, assignment, !options.options.disablesSecretsEncryption),
+    firstEntries: ({ store, log }) => writeFirstEntries(store, log, assignment),
     retention: options.options.retention,
     attribute: withCommandAuthor,
     admission: admissionOf(assignment),

@@ -86,9 +86,6 @@ export const memberFlags = flagGroup({
     defaultHelp: 'the key is shown on the terminal',
     parse: resolvedPath,
   }),
-  disablesSecretsEncryption: switchFlag('--disable-secrets-encryption', {
-    help: 'create the cluster without encrypting Secrets, so that nodes of the previous release can join it',
-  }),
   disablesWorker: switchFlag('--disable-worker', {
     help: 'run only the control plane, without pods and without root; for a test cluster on loopback',
   }),

@@ -8,6 +8,12 @@ import type { LevelCheck } from '../framework/feature.ts'
 import { PeerCall } from '../framework/peer-rpc.ts'
 import type { LevelUse } from '../framework/state/declaration.ts'
 
+/** A member that prevents a level: it announces a lower level, or the leader has not heard from it. */
+export interface Obstacle {
+  node: string
+  isOlder: boolean
+}
+
 interface LevelRequest {
   level: number
   isDryRun: boolean
@@ -43,6 +49,23 @@ export class LevelGate implements LevelCheck {
   /** Whether the upgrade to this release is confirmed. Until then, nothing may be stored that the previous release would misread. */
   get isConfirmed(): boolean {
     return this.has(knownFeatureLevel)
+  }
+
+  /** Asks the leader for the level, and returns the members that prevent it. Rejects without a leader. */
+  async raise(level: number): Promise<Obstacle[]> {
+    const obstacles = await this.#ask({ level, isDryRun: false })
+    if (obstacles.length === 0) await this.#options.barrier()
+    return obstacles
+  }
+
+  /** The members that would prevent `raise`. Changes nothing. */
+  obstacles(level: number): Promise<Obstacle[]> {
+    return this.#ask({ level, isDryRun: true })
+  }
+
+  async #ask(request: LevelRequest): Promise<Obstacle[]> {
+    if (this.has(request.level)) return []
+    return (await this.#askLeader(request)).map(({ id, isOlder }) => ({ node: this.#options.nameOf(id), isOlder }))
   }
 
   has(level: number): boolean {
@@ -172,4 +195,16 @@ function upgradeSteps(lagging: readonly Lagging[], nameOf: (key: string) => stri
     silent && `start ${silent} with this release, or remove it with "skein node remove"`,
   ]
   return steps.filter(Boolean).join('; ')
+}
+
+/** What to do about the obstacles. `ofOlder` gives the remedy for the nodes that announce a lower level. */
+export function remedyFor(obstacles: readonly Obstacle[], ofOlder: (nodes: string) => string): string {
+  const named = (isOlder: boolean): string =>
+    obstacles
+      .flatMap((obstacle) => (obstacle.isOlder === isOlder ? obstacle.node : []))
+      .toSorted()
+      .join(', ')
+  const [older, silent] = [named(true), named(false)]
+  if (older) return ofOlder(older)
+  return `the leader does not know the release of ${silent}: start it, or try again when it has been offline for ten minutes`
 }

@@ -11,9 +11,7 @@ export interface NodeDetails {
   name: string
   site?: string
   voter?: boolean
-  /** Absent for release 0.3.0 and earlier. */
   version?: string
-  /** Release 0.4.0 lacks both. */
   status?: ServerStatus
   siteStatus?: ServerStatus
 }
@@ -24,8 +22,7 @@ export interface ListedNode extends NodeDetails {
   joined: string
   state: 'this node' | 'linked' | 'away'
   addresses: string[]
-  /** Absent in older releases, which have only full peers. */
-  role?: Role
+  role: Role
 }
 
 export type AwaitedNode = Omit<ListedNode, 'state'> & { state: 'awaited' }
@@ -37,8 +34,8 @@ export interface ListedToken {
   maxUses: number
   /** Why no node can join with it; '' for a valid token. */
   fault: string
-  /** The role of the nodes that join with it. Absent in older releases. */
-  role?: Role
+  /** The role of the nodes that join with it. */
+  role: Role
   /** The site of the edge nodes that join with it, if it names one. */
   site?: string
 }
@@ -69,10 +66,9 @@ export const createTokenCall = adminCall('token-create', { ttlMs: field.number, 
   .delegableInDashboard()
   .returns<NewToken>()
 
-/** A call of its own, because an older release would ignore a new field and create a token for full peers. */
 export const createEdgeTokenCall: typeof createTokenCall = { ...createTokenCall, name: 'token-create-edge' }
 
-/** Creates an edge token for one site. An older release would ignore the site in the other calls. */
+/** Creates an edge token for one site. */
 export const createSiteTokenCall = adminCall('token-create-edge-site', {
   ttlMs: field.number,
   uses: field.number,

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { durationMs, flagDurationMs } from './duration.ts'
 
-test('flags combine units, and settings of the cluster keep the grammar of 0.3.0', () => {
+test('flags combine units, and settings of the cluster take one unit', () => {
   expect(['1h30m', '1d12h'].map(flagDurationMs)).toEqual([5_400_000, 129_600_000])
   expect(durationMs('1h30m')).toBeUndefined()
   for (const parse of [flagDurationMs, durationMs]) {

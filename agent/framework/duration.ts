@@ -6,6 +6,6 @@ export function flagDurationMs(text: string): number | undefined {
   return nanos && Math.round(nanos / 1e9) * 1000
 }
 
-/** For settings of the cluster. Accepts one unit only, because a node of 0.3.0 would use the default instead of `1h30m`. */
+/** For settings of the cluster. Accepts one unit only, because a node of the previous release would use the default instead of `1h30m`. */
 export const durationMs = (text: string): number | undefined =>
   /^\d+\D$/.test(text) ? flagDurationMs(text) : undefined

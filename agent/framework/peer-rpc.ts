@@ -25,7 +25,7 @@ export type PeerResult<Response> = { peer: Peer; response: Response; error?: und
 
 const maxJsonBytes = 4 * 1024 * 1024
 
-/** Adds the author of the running command, if any. Earlier releases ignore it. */
+/** Adds the author of the running command, if any. */
 function withAuthor(metadata?: Record<string, string>): Record<string, string> | undefined {
   const commandAuthor = authorText()
   return commandAuthor === undefined ? metadata : { ...metadata, commandAuthor }

@@ -38,10 +38,9 @@ export interface NodeStatus {
   isRemoved?: boolean
   /** Only with `--disable-worker`. `parts` then lacks the network and the runtime. */
   isWorkerDisabled?: boolean
-  /** Absent in older releases. */
   inactiveFeatures?: InactiveFeature[]
   /**
-   * Failing health checks, with the component that reports each. They are also in `remarks`. Absent in older releases.
+   * Failing health checks, with the component that reports each. They are also in `remarks`.
    */
   failures?: (HealthFailure & { part?: ComponentName })[]
   /** Once this node is in a cluster. */
@@ -56,9 +55,9 @@ export interface NodeStatus {
   history?: RetainedHistory
   /** The lines of `warnings`, except those about components that have failed or are starting. */
   remarks?: string[]
-  /** This node's active warnings. Absent in older releases. */
+  /** This node's active warnings. */
   warnings?: NodeWarning[]
-  /** The acknowledgements of the whole cluster. Absent in older releases. */
+  /** The acknowledgements of the whole cluster. */
   acknowledgements?: Acknowledgement[]
 }
 
@@ -73,7 +72,7 @@ export interface QuorumStatus {
   leader: string | null
   voters: string[]
   learners: string[]
-  /** A leader is known and a majority of the voters is reachable. Absent in older releases. */
+  /** A leader is known and a majority of the voters is reachable. */
   hasQuorum?: boolean
   /** What lets one of two voters continue alone: `router`, or `witness HOST:PORT`. */
   arbiter?: string

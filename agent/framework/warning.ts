@@ -92,9 +92,9 @@ export interface Warning extends Pick<WarningKind, 'code' | 'severity' | 'scope'
   /** The other node, for a health check of the path to it. */
   peer?: string
   loss?: LossDetails
-  /** The nodes that it is about, if those are not simply the reporting node. Release 0.4.0 does not send this field. */
+  /** The nodes that it is about, if those are not simply the reporting node. */
   aboutNodes?: readonly string[]
-  /** The site that it is about. Release 0.4.0 does not send this field. */
+  /** The site that it is about. */
   aboutSite?: string
   /** If several nodes report it, this node's text is shown. */
   isFirstHand?: boolean
@@ -111,7 +111,7 @@ export interface LossDetails {
   /** The period of the lost writes. A time that is unknown is absent. */
   from?: string
   until?: string
-  /** The former primary, after a failover. Release 0.5.0 lacks this field and the next two. */
+  /** The former primary, after a failover. */
   server?: string
   /** Whether the writes can still be read. */
   advice?: string

@@ -1,4 +1,4 @@
-/** The two kinds of migration. Each is one-way and idempotent, and has a test on recorded data of the release that needs it. */
+/** The kinds of migration. Each is one-way and idempotent, and has a test on recorded data of the release that needs it. */
 
 import type { Client } from '../../api/client/client.ts'
 import type { ClusterView } from '../../api/resource/definition.ts'
@@ -7,6 +7,12 @@ import type { NodeKey } from '../../mesh/identity/node-key.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Store } from '../../mesh/store/store.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
+
+/** Runs at each start of a node, before its configuration file is parsed. */
+export interface ConfigMigration {
+  name: string
+  migrateConfig(file: string): Promise<void>
+}
 
 export interface MigratedNode {
   directory: DataDirectory
@@ -32,6 +38,7 @@ export interface MigratedCluster {
   /** For keys that the API does not serve. */
   store: Store
   nodeName: string
+  directory: DataDirectory
   /** Until the upgrade is confirmed, nodes of the previous release may run, and must be able to read every write. */
   isConfirmed: boolean
 }
@@ -41,6 +48,8 @@ export type Write = () => Promise<unknown>
 /** Runs at each start of a full peer before its features, and again when the upgrade is confirmed. */
 export interface ObjectMigration {
   name: string
+  /** ConfigMaps in kube-system. A change of one, for example by GitOps, repeats the migration while the node runs. */
+  watchedConfigMaps?: readonly string[]
   /**
    * Returns the writes that are still missing, in order, and changes nothing itself. Several nodes may run them at once, so an update
    * names the resourceVersion that it is based on. After a failed write, the plan is made again.
@@ -53,4 +62,4 @@ export interface ObjectMigration {
   objections?(cluster: MigratedCluster): string[] | Promise<string[]>
 }
 
-export type Migration = FileMigration | ObjectMigration
+export type Migration = ConfigMigration | FileMigration | ObjectMigration

@@ -161,7 +161,7 @@ export const importRules: readonly ImportRule[] = [
     ],
   },
   // These know a feature only by its manifests and its index.
-  ...['agent/migrations', 'agent/node', 'agent/host', 'agent/cli'].map((from) => ({
+  ...['agent/node', 'agent/host', 'agent/cli'].map((from) => ({
     from,
     to: [
       ...ofAgent,

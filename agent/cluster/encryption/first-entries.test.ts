@@ -2,6 +2,7 @@ import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { knownFeatureLevel } from '../../../mesh/log/codec/feature-level.ts'
 import { silentLogger } from '../../../mesh/logger/logger.ts'
 import { encodeImage } from '../../../mesh/store/image/image-file.ts'
 import { importImage } from '../../../mesh/store/image/import-image.ts'
@@ -16,46 +17,28 @@ const assignment = assignmentOf('server-1', 0, true)
 afterAll(() => rmSync(root, { recursive: true }))
 
 test.each([
-  [true, 8],
-  [false, 1],
+  ['a new cluster', 0, knownFeatureLevel],
+  ['an interrupted first start', 1, knownFeatureLevel],
+  ['an existing cluster', 2, 1],
 ])(
-  'a new cluster with encryption %p has level %i',
-  async (encrypts, level) => {
-    const { store, log, close } = await openNode(join(root, `${encrypts}`))
-    await writeFirstEntries(store, log, assignment, encrypts)
-    const isEnabled = (await store.get(settingsKey)) !== undefined
-    await close()
-    expect([isEnabled, log.featureLevel]).toEqual([encrypts, level])
-  },
-  60_000,
-)
-
-test.each([
-  ['an interrupted first start', 1, 8],
-  ['an existing cluster that encrypts', 6, 6],
-])(
-  '%s goes from level %i to %i',
-  async (name, before, after) => {
+  '%s after %i writes has level %i, and encrypts Secrets',
+  async (name, writes, level) => {
     const old = await openNode(join(root, name))
-    await old.log.raiseFeatureLevel(before)
-    await new EncryptionWriter(old.store, 'server-1').put('encrypt Secrets', settingsKey, { completedMs: 0 })
+    for (let count = 0; count < writes; count++)
+      await new EncryptionWriter(old.store, 'server-1').put('encrypt Secrets', settingsKey, { completedMs: count })
     await old.close()
     const { store, log, close } = await openNode(join(root, name))
-    await writeFirstEntries(store, log, assignment, true)
+    await writeFirstEntries(store, log, assignment)
+    const isEnabled = (await store.get(settingsKey)) !== undefined
     await close()
-    expect(log.featureLevel).toBe(after)
+    expect([isEnabled, log.featureLevel]).toEqual([true, level])
   },
   60_000,
 )
 
-test.each([
-  [5, 1],
-  [6, 6],
-  [7, 7],
-  [8, 8],
-])(
-  'a state of level %i is restored at level %i, and stays unencrypted',
-  async (before, after) => {
+test.each([5, 8, knownFeatureLevel])(
+  'a state of level %i is restored at that level, and is not taken for a new cluster',
+  async (before) => {
     const old = await openNode(join(root, `${before}`))
     await old.log.raiseFeatureLevel(before)
     const keyring = { ...old.keyring, operations: { ...old.keyring.operations, generation: 2 } }
@@ -65,10 +48,10 @@ test.each([
     await old.close()
     const next = await activateNextState(old.directory, silentLogger)
     const { store, log, close } = await openNode(old.directory.root)
-    await writeFirstEntries(store, log, next!.assignment, true)
+    await writeFirstEntries(store, log, next!.assignment)
     const settings = await store.get(settingsKey)
     await close()
-    expect([settings, log.featureLevel]).toEqual([undefined, after])
+    expect([settings, log.featureLevel]).toEqual([undefined, before])
   },
   60_000,
 )

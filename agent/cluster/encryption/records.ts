@@ -3,7 +3,7 @@ import type { Revision, Store } from '../../../mesh/store/store.ts'
 import { type KeyWriter, keyWriter, type StoreKeys } from '../../framework/state/store-keys.ts'
 
 export const recordPrefix = 'encryption/'
-/** Exists if encryption is enabled. */
+/** Enables the encryption. It exists before any feature starts. */
 export const settingsKey = `${recordPrefix}settings`
 export const erasureKey = (nodeKey: string): string => `${recordPrefix}erased/${nodeKey}`
 

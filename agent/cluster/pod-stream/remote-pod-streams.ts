@@ -57,19 +57,14 @@ export class RemotePodStreams implements PodStreams {
   }
 
   nodePage(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
-    const isOfAllReleases = !path.startsWith('metrics') || path === 'metrics/resource'
-    return this.#ofNode(isOfAllReleases ? 'nodePage' : 'nodeMetrics', nodeName, path)
+    return this.#ofNode('nodePage', nodeName, path)
   }
 
   nodeFile(nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
     return this.#ofNode('nodeFile', nodeName, path)
   }
 
-  async #ofNode(
-    verb: 'nodePage' | 'nodeMetrics' | 'nodeFile',
-    nodeName: string,
-    path: string,
-  ): Promise<ReadableStream<Uint8Array>> {
+  async #ofNode(verb: 'nodePage' | 'nodeFile', nodeName: string, path: string): Promise<ReadableStream<Uint8Array>> {
     const pod = { namespace: '', name: '', uid: '', nodeName }
     const { tunnel, reader } = await this.#ask({ verb, pod, options: { path } })
     tunnel.end(null)

@@ -9,15 +9,12 @@ export type PodStreamRequest =
   | { verb: 'logs'; pod: PodRef; options: LogOptions }
   | { verb: 'exec'; pod: PodRef; options: ExecOptions }
   | { verb: 'attach'; pod: PodRef; options: AttachOptions }
-  /** Older nodes do not know `byAddress`: until they are upgraded the proxies reach their pods' loopback too. */
   | { verb: 'portForward'; pod: PodRef; port: number; byAddress?: boolean }
   /** A request about the node. The pod's other fields are empty. */
   | { verb: 'nodePage'; pod: PodRef; options: { path: string } }
-  /**
-   * Like `nodePage`, for paths that older nodes lack. They would answer a `nodePage` request with the wrong content.
-   */
+  /** The same as `nodePage`. Only release 0.6.0 sends it. */
   | { verb: 'nodeMetrics'; pod: PodRef; options: { path: string } }
-  /** Also about the node. Older nodes do not know this verb. */
+  /** Also about the node. */
   | { verb: 'nodeFile'; pod: PodRef; options: { path: string } }
 
 /** Which streams a command has. */
@@ -63,7 +60,7 @@ export function parseRequest(content: Buffer): PodStreamRequest {
     !isWhole ||
     !['logs', 'exec', 'attach', 'portForward', 'nodePage', 'nodeMetrics', 'nodeFile'].includes(verb as string)
   ) {
-    throw new ApiError(501, 'NotImplemented', `this node does not know how to ${String(verb)}: is it an older release?`)
+    throw new ApiError(501, 'NotImplemented', `this node does not know how to ${String(verb)}`)
   }
   return request as unknown as PodStreamRequest
 }

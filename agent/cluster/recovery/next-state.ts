@@ -6,7 +6,6 @@ import { type Keyring, writeKeyring } from '../../../mesh/identity/keyring.ts'
 import { retireExposedKeys } from '../../../mesh/identity/keys/next-keyring.ts'
 import { createPrivateDirectory, readPrivateFile, writePrivateFile } from '../../../mesh/identity/private-file.ts'
 import type { PeerAddresses, PeerKey } from '../../../mesh/link/links.ts'
-import { keyManagementLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import { maxRendezvous, writeKnownPeers } from '../../../mesh/node/known-peers.ts'
 import { OwnDirectory } from '../../../mesh/removal/own-directory.ts'
@@ -75,8 +74,7 @@ export async function prepareNextState(
       format: 1,
       // The new state has no record of a running rotation, so no leader would retire them.
       keyring: retireExposedKeys(keyring),
-      // The features of lower levels raise them again when they are used.
-      place: featureLevel >= keyManagementLevel ? { ...assignment, featureLevel } : assignment,
+      place: { ...assignment, featureLevel },
       before: folderName(),
     }
   })

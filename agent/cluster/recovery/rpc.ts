@@ -4,7 +4,6 @@ import { field } from '../../framework/request-schema.ts'
 /** A voter, and whether it has just responded. This node always responds. */
 export interface VoterReachability {
   name: string
-  /** Absent in older releases. */
   key?: string
   answers: boolean
 }

@@ -21,6 +21,12 @@ export const identity = defineFeature({
   edge: { note: 'Has a key of its own and a list of members, but no keyring.', load: edgeNode.identity },
 })
 
+export const fileMigrations = defineFeature({
+  name: 'file-migrations',
+  load: () => import('./file-migrations.ts'),
+  edge: servedByPeers,
+})
+
 export const upkeep = defineFeature({
   name: 'upkeep',
   load: () => import('./upkeep.ts'),
@@ -48,7 +54,6 @@ export const networkLinks = defineFeature({
 
 export const store = defineFeature({
   name: 'store',
-  state: () => import('../../cluster/assignment/state.ts'),
   readiness: 'store',
   load: () => import('./store.ts'),
   edge: { note: 'Stores only the list of members.', load: edgeNode.membership },
@@ -82,6 +87,14 @@ export const adminSocket = defineFeature({
 export const localApi = defineFeature({
   name: 'local-api',
   load: () => import('./local-api.ts'),
+  edge: servedByPeers,
+})
+
+export const objectMigrations = defineFeature({
+  name: 'object-migrations',
+  state: () => import('../../migrations/state.ts'),
+  readiness: 'store',
+  load: () => import('./object-migrations.ts'),
   edge: servedByPeers,
 })
 

@@ -109,7 +109,7 @@ export class Site {
       peersFile: join(directory, 'peers.json'),
       log,
       firstEntries: ({ store, log }) =>
-        writeFirstEntries(store, log, { ...ranges, nodeName: this.name } as NodeAssignment, true),
+        writeFirstEntries(store, log, { ...ranges, nodeName: this.name } as NodeAssignment),
     })
     this.membership = membership
     this.api = await startLocalApi({ store, peer: this.name, clock: this.consensus.clock, log })

@@ -24,7 +24,7 @@ beforeEach(() => {
     return new AuditFiles(own, { maxBytes: 1e6, maxBackups: 1, maxAgeDays: 0 }, silentLogger)
   })
   tunnels = links.map((one) => openTunnels(one, silentLogger))
-  // The last is an older release, which knows no such tunnels.
+  // The last does not serve these tunnels yet.
   for (const index of [0, 1]) serveEvents(tunnels[index]!, files[index]!)
   const peers = new Map(members.map(({ key }) => [key, { udp: [], webSocket: [] }]))
   for (const one of links) one.setPeers(peers)
@@ -54,7 +54,7 @@ test('events of all nodes come by time, and of one that does not answer it is sa
   const told = await Array.fromAsync(ask(members))
   expect(told[0]).toEqual({
     node: 'node-c',
-    problem: 'it runs an earlier release, which keeps no audit log: upgrade it',
+    problem: 'it is still starting',
   })
   const events = told.slice(1).map((one) => ('line' in one ? [one.node, JSON.parse(one.line).name] : one))
   expect(events).toEqual(Array.from({ length: 600 }, (_, at) => [at % 2 ? 'node-b' : 'node-a', `e${at}`]))

@@ -75,6 +75,6 @@ async function* eventsOf(
     yield* eventStream.ask(tunnels, peer, query, signal)
   } catch (error) {
     if (!(error instanceof UnknownPurposeError)) throw error
-    throw new Error('it runs an earlier release, which keeps no audit log: upgrade it')
+    throw new Error('it is still starting')
   }
 }

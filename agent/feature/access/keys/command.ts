@@ -73,7 +73,6 @@ const rotate: Subcommand<RotateFlags> = {
       ...(flags.stolen ?? []).map((name) => `permanently remove the node ${name}, with any data that only it has`),
       `replace key set ${active}; kubeconfigs and tokens that depend on it stop working when it is retired`,
       'revoke all join tokens, and make the next backup of each volume a full backup',
-      'prevent a downgrade to a release before 0.3.0',
       ...(entry ? ['replace the certificate in your kubeconfig, and revoke its copies'] : []),
       ...(flags.recoveryKeyFile ? ['use a new recovery key for encrypted disks and new backups'] : []),
     ]

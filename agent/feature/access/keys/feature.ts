@@ -3,7 +3,6 @@ import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 /** Rotates the cluster's keys, and locks out a stolen node. */
 export const keys = defineFeature({
   name: 'keys',
-  state: () => import('./state.ts'),
   commands: [
     { name: 'keys', summary: "rotate the cluster's keys, also after a theft", load: () => import('./command.ts') },
   ],

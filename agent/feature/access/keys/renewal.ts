@@ -50,8 +50,7 @@ export async function renew(
     throw new CommandError(`${old.file} is unchanged, because the new certificate did not work: ${message}`)
   })
   try {
-    const { snapshot } = await askNode(flags, revokeCall, { id: old.id })
-    if (snapshot) log.warn(`the cluster can no longer be downgraded; the snapshot ${snapshot} has its earlier state`)
+    await askNode(flags, revokeCall, { id: old.id })
     if (profileNodes) await askNode(flags, removeProfileCall, { id: old.id })
   } catch (error) {
     const advice = `run skein user revoke --id ${shortId(old.id)}`

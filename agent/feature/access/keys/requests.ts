@@ -12,7 +12,6 @@ import type { Needs } from './needs.ts'
 import { joinedSince } from './plan.ts'
 import { quarantine, revokeJoinTokens, rotationOf, writeRotation } from './records.ts'
 import type { RotateRequest } from './rpc.ts'
-import { rotationUse } from './state.ts'
 import { afterRemoval, assertNoneInUse } from './stolen-nodes.ts'
 
 const dayMs = 24 * 3600_000
@@ -36,10 +35,7 @@ export async function rotate(node: Needs, request: RotateRequest): Promise<{ war
   if (exposure === undefined) assertMayRotate(node, request)
   if (exposure && !request.isForced) await assertNoneInUse(node, exposure.stolen)
   if (request.isDryRun) return { warnings: [] }
-  const start = async () => {
-    await cluster.levels.require(rotationUse)
-    await begin(node, request, exposure)
-  }
+  const start = () => begin(node, request, exposure)
   return { warnings: await afterRemoval(node, { ...request, ...exposure }, start) }
 }
 

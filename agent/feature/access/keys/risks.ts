@@ -1,5 +1,4 @@
 import { readFile, stat } from 'node:fs/promises'
-import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import { PeerCall, type Peers } from '../../../framework/peer-rpc.ts'
 import { defineRisk, type RiskFindings } from '../../../framework/warning.ts'
@@ -45,10 +44,7 @@ export async function remainingKeyFiles({ recoveryKeyPaths }: DataDirectory): Pr
 export async function keyRisks(hasRecoveryKey: boolean, peers: Peers, directory: DataDirectory): Promise<RiskFindings> {
   if (!hasRecoveryKey) return { risks: [noRecoveryKey()] }
   const results = await keyFilesCall.askAll(peers, {}, () => remainingKeyFiles(directory))
-  // Release 0.4.0 does not record where it wrote a key.
-  const silent = results.flatMap(({ peer, error }) =>
-    error && !(error instanceof UnknownPurposeError) ? peer.name : [],
-  )
+  const silent = results.flatMap(({ peer, error }) => (error ? peer.name : []))
   return {
     risks: results.flatMap((one) =>
       'response' in one && one.response.length > 0 ? recoveryKeyOnServer(one.peer.name, one.response) : [],

@@ -25,9 +25,7 @@ export async function start(given: Needs & { directory: DataDirectory }): Promis
   const requests = () => import('./requests.ts')
   const readStatus = async () => (await import('./status.ts')).keyStatus(node)
   node.localApi.registry.define(keyReports(readStatus))
-  const unwatch = node.cluster.membership.onChange(() => admitKeptCertificate(node))
   return {
-    stop: async () => unwatch(),
     runnables: [{ runsOn: 'leader', client, log, start: () => new RotationDriver(node) }],
     warnings: () => warningsOf(node),
     risks: () => keyRisks(liveKeyring.current.recoveryPublicKey !== undefined, peers, node.directory),
@@ -54,15 +52,6 @@ export async function start(given: Needs & { directory: DataDirectory }): Promis
       }),
     ],
   }
-}
-
-/** A leader of release 0.3.0 suspends it like any other. After a failure, the next change of the membership tries again. */
-function admitKeptCertificate({ cluster, userCertificates, log }: Needs): void {
-  const kept = rotationOf(cluster.membership)?.exposure?.keptCertificate
-  if (kept === undefined || !userCertificates.suspended().some(({ id }) => id === kept)) return
-  userCertificates
-    .admit(kept)
-    .catch(({ message }: Error) => log.debug('a certificate is still suspended', { error: message }))
 }
 
 function warningsOf({ cluster: { membership }, liveKeyring, mesh }: Needs): Warning[] {

@@ -19,7 +19,6 @@ const minuteMs = 60_000
 const assignment = { nodeName: 's1', clusterDomain: 'cluster.local', dnsAddress: '' }
 let elapsedMs = 0
 const clock: Clock = { ...systemClock, nowMs: () => Date.now() + elapsedMs, monotonicMs: () => elapsedMs }
-let olderNodes: string[]
 let api: TestServer
 let provider: Awaited<ReturnType<typeof startFakeProvider>>
 let feature: Awaited<ReturnType<typeof start>>
@@ -29,7 +28,7 @@ async function startFeature() {
   feature = await start({
     assignment,
     mesh,
-    cluster: { store: api.store, levels: { olderNodes: async () => olderNodes } },
+    cluster: { store: api.store },
     localApi: api.api,
     revocations: noRevocations,
     log: silentLogger,
@@ -38,7 +37,6 @@ async function startFeature() {
 
 beforeEach(async () => {
   elapsedMs = 0
-  olderNodes = []
   provider = await startFakeProvider(clock.nowMs)
   api = await startTestServer({ checks: collectState(state(assignment)).checks })
   await api.client.resource(configmaps, 'kube-system').create(configurationFor(provider))
@@ -183,11 +181,6 @@ test('the code flow checks state and nonce, and renews the token until the provi
   goDown()
   expect(await afterAnHour()).toContain('expired')
   expect(await messageOf(signIn())).toContain('cannot reach the provider')
-})
-
-test('the status names the nodes of an earlier release', async () => {
-  olderNodes = ['s2']
-  expect((await status()).problems).toEqual([expect.stringContaining('Upgrade s2')])
 })
 
 test('a sign-in at Google asks for offline access with its own parameters', async () => {

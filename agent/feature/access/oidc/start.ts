@@ -6,11 +6,9 @@ import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { ExternalAuthentication } from '../../../../api/server/server.ts'
 import { maxTokenBytes } from '../../../../api/server/tls/request-head.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
-import { keyManagementLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Store } from '../../../../mesh/store/store.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
-import type { LevelGate } from '../../../cluster/level-gate.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { counter, gauge } from '../../../framework/metrics.ts'
@@ -23,7 +21,7 @@ import { writeGuard } from './write-guard.ts'
 interface Needs {
   assignment: Pick<NodeAssignment, 'nodeName' | 'clusterDomain'>
   mesh: { consensus: { clock: Clock; status: { role: string } } }
-  cluster: { store: Store; levels: Pick<LevelGate, 'olderNodes'> }
+  cluster: { store: Store }
   localApi: LocalApi
   revocations: Revocations
   log: Logger
@@ -72,7 +70,7 @@ export async function start(
         ),
       ]),
     admin: [
-      handle(statusCall, () => statusOf(authentication, node)),
+      handle(statusCall, () => statusOf(authentication)),
       handle(checkCall, async ({ token }) => {
         if (token.length > maxTokenBytes)
           throw new AdminRefusal(
@@ -89,7 +87,7 @@ export async function start(
   }
 }
 
-async function statusOf(authentication: Authentication, { cluster }: Needs): Promise<OidcStatus> {
+async function statusOf(authentication: Authentication): Promise<OidcStatus> {
   await authentication.reconciler.runNow()
   const issuers = authentication.issuers.map(async ({ source: { url }, audiences, provider }) => {
     // A fetch that is under way may have begun before the change that the caller wants to see.
@@ -98,11 +96,5 @@ async function statusOf(authentication: Authentication, { cluster }: Needs): Pro
     return { url, audiences, keyIds: provider.keys.map(({ kid = '' }) => kid), problem: provider.problem }
   })
   const problems = authentication.problems()
-  // The status is also needed without a leader.
-  const older = issuers.length > 0 ? await cluster.levels.olderNodes(keyManagementLevel).catch(() => []) : []
-  if (older.length > 0)
-    problems.push(
-      `Upgrade ${older.join(', ')}: earlier releases refuse OIDC tokens, and do not protect the configuration.`,
-    )
   return { issuers: await Promise.all(issuers), signIn: authentication.names(), problems }
 }

@@ -9,31 +9,21 @@ const patienceMs = 5 * 60_000
 
 const encrypt: Subcommand<RunningNodeFlags & { forgetHistory?: boolean; wait?: boolean }> = {
   name: 'encrypt',
-  summary: 'encrypt all Secrets, now and from now on',
+  summary: 'wait until all Secrets are encrypted, and erase unencrypted history',
   examples: {
-    'skein secrets encrypt': 'Enable encryption in a cluster that was created without it.',
+    'skein secrets encrypt': 'Wait for the encryption after an upgrade or a restore.',
     'skein secrets encrypt --forget-history': 'Also erase the unencrypted versions of Secrets from every node.',
   },
   declare(command) {
     command.option('--forget-history', 'permanently erase the unencrypted versions of Secrets from the change history')
     declareWait(command, 'all Secrets are encrypted', 'yes')
   },
-  async preview(flags) {
-    const { state, secrets } = await askNode(flags, statusCall)
-    return [
-      ...(state === 'disabled'
-        ? [`permanently encrypt all Secrets (${secrets.unencrypted}), which prevents a downgrade`]
-        : []),
-      ...(flags.forgetHistory ? ['erase the unencrypted versions of Secrets from the history of every node'] : []),
-    ]
-  },
+  preview: async ({ forgetHistory }) =>
+    forgetHistory ? ['erase the unencrypted versions of Secrets from the history of every node'] : [],
   async run(flags, _arguments, context) {
-    const isJson = context.output === 'json'
-    const { snapshot } = await askNode(flags, encryptCall, { forgetsHistory: flags.forgetHistory === true })
-    if (snapshot !== undefined && !isJson)
-      context.print(`Took backup ${snapshot}. Only a restore can now bring back the previous release.`)
+    await askNode(flags, encryptCall, { forgetsHistory: flags.forgetHistory === true })
     const status = await (flags.wait === false ? askNode(flags, statusCall) : finished(flags))
-    context.print(isJson ? JSON.stringify({ ...status, snapshot }) : statusText(status))
+    context.print(context.output === 'json' ? JSON.stringify(status) : statusText(status))
     return 0
   },
 }

@@ -8,7 +8,6 @@ import type { SecretCounts } from './rpc.ts'
 
 /** Knows which key encrypts each sensitive value of a store. */
 export class Inventory {
-  isEnabled = false
   /** By store key; 0 if the value is not encrypted. */
   readonly #keyNumbers = new Map<string, number>()
 
@@ -17,14 +16,11 @@ export class Inventory {
   /** `wake` is called when the settings change, and when a lagging node has written a value without the active key. */
   follow(store: Store, wake: () => void, log: Logger): Promise<PrefixMirror> {
     const note = ({ key, value }: { key: string; value: Uint8Array | null }): void => {
-      if (key === settingsKey) {
-        this.isEnabled = true
-        wake()
-      }
+      if (key === settingsKey) wake()
       if (!isSensitive(key)) return
       if (value === null) this.#keyNumbers.delete(key)
       else this.#keyNumbers.set(key, keyNumberOf(value))
-      if (this.isEnabled && value !== null && keyNumberOf(value) < this.activeNumber()) wake()
+      if (value !== null && keyNumberOf(value) < this.activeNumber()) wake()
     }
     return PrefixMirror.start({
       store,

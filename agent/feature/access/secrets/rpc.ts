@@ -3,7 +3,7 @@ import { field } from '../../../framework/request-schema.ts'
 
 /** Also the JSON output of `skein secrets`. */
 export interface EncryptionStatus {
-  state: 'disabled' | 'rewriting' | 'enabled'
+  state: 'rewriting' | 'enabled'
   /** The number of the key that encrypts new writes. */
   key: number
   secrets: SecretCounts
@@ -22,6 +22,4 @@ export interface SecretCounts {
 export const statusCall = adminCall('secrets-status').reads().delegable().returns<EncryptionStatus>()
 
 /** Responds when the request is stored. The nodes then work in the background. */
-export const encryptCall = adminCall('secrets-encrypt', { forgetsHistory: field.boolean }).returns<{
-  snapshot?: string
-}>()
+export const encryptCall = adminCall('secrets-encrypt', { forgetsHistory: field.boolean }).returns<object>()

@@ -1,5 +1,6 @@
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
+import type { Store } from '../../../../mesh/store/store.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import {
@@ -20,7 +21,6 @@ import { Eraser } from './erase.ts'
 import { Inventory } from './inventory.ts'
 import { rewriteSecrets } from './rewrite.ts'
 import { type EncryptionStatus, encryptCall, statusCall } from './rpc.ts'
-import { encryptionUse } from './state.ts'
 import { encryptionFailing } from './warnings.ts'
 
 interface Needs {
@@ -49,7 +49,6 @@ export async function start(node: Needs): Promise<Started> {
   let failures = { count: 0, reason: '' }
   const reconciler = new Reconciler({
     async reconcile() {
-      if (!inventory.isEnabled) return
       const rewriting = { store, cipher, writer, inventory, clock: consensus.clock, mayContinue: leads }
       if (leads() && (await rewriteSecrets(rewriting))) wake()
       else if (!inventory.hasUnencrypted) await eraser.eraseIfDue()
@@ -75,44 +74,34 @@ export async function start(node: Needs): Promise<Started> {
     metrics() {
       const { earlierKey, unencrypted } = inventory.counts
       return [
-        gauge(
-          'skein_secrets_encryption_enabled',
-          'Whether Secrets are encrypted at rest.',
-          inventory.isEnabled ? 1 : 0,
-        ),
         gauge('skein_secrets_unencrypted', 'Secrets that are stored without encryption.', unencrypted),
         gauge('skein_secrets_earlier_key', 'Secrets that wait to be re-encrypted after a key rotation.', earlierKey),
       ]
     },
     admin: [
       handle(statusCall, () => statusOf(node, inventory)),
-      handle(encryptCall, ({ forgetsHistory }) => enable(node.cluster, writer, forgetsHistory)),
+      handle(encryptCall, async ({ forgetsHistory }) => {
+        if (forgetsHistory) await forgetHistory(store, writer)
+        return {}
+      }),
     ],
   }
 }
 
-async function enable(
-  { store, levels }: OpenCluster,
-  writer: EncryptionWriter,
-  forgetsHistory: boolean,
-): Promise<{ snapshot?: string }> {
-  const raised = await levels.require(encryptionUse)
+async function forgetHistory(store: Store, writer: EncryptionWriter): Promise<void> {
   await store.barrier()
-  const { record, revision = 0 } = (await readRecord<EncryptionSettings>(store, settingsKey)) ?? {}
-  if (record === undefined || forgetsHistory)
-    await writer.put('encrypt Secrets', settingsKey, { ...record, forgetsHistory }, revision)
-  return raised
+  const { record, revision } = (await readRecord<EncryptionSettings>(store, settingsKey))!
+  await writer.put('encrypt Secrets', settingsKey, { ...record, forgetsHistory: true }, revision)
 }
 
 async function statusOf(
   { mesh, cluster: { store, cipher, membership } }: Needs,
   inventory: Inventory,
 ): Promise<EncryptionStatus> {
-  const settings = await readRecord<EncryptionSettings>(store, settingsKey)
-  const status: EncryptionStatus = { state: 'disabled', key: cipher.keys.activeNumber(), secrets: inventory.counts }
-  if (settings === undefined) return status
+  const settings = (await readRecord<EncryptionSettings>(store, settingsKey))!
   const { completedMs, forgetsHistory } = settings.record
-  status.state = completedMs === undefined || inventory.outdated.length > 0 ? 'rewriting' : 'enabled'
+  const state = completedMs === undefined || inventory.outdated.length > 0 ? 'rewriting' : 'enabled'
+  const status: EncryptionStatus = { state, key: cipher.keys.activeNumber(), secrets: inventory.counts }
   if (!completedMs) return status
   status.unencryptedUntil = new Date(completedMs).toISOString()
   if (!forgetsHistory) return status

@@ -169,10 +169,8 @@ test.each([
   [{ name: 'system:node:s1' }, 'belong to the cluster'],
   [{ name: '' }, '1 to 256 bytes'],
   [{ id: '' }, 'no certificate has the ID'],
-  [{ name: 'ann' }, 'upgrade s2'],
 ])('revoking %j is refused, and changes nothing', async (target, message) => {
   const pem = await kubeconfig('ann')
-  await restart({ requireLevel: () => Promise.reject(new Error('upgrade s2')) })
   expect(await messageOf(node.admin.revoke(target))).toContain(message)
   expect(accepted(pem)).toEqual([true])
 })

@@ -15,7 +15,6 @@ export interface UserAdminOptions {
   ledger: Ledger
   certificates: UserCertificates
   /** Throws if a node is too old to enforce a revocation. */
-  requireLevel(): Promise<{ snapshot?: string }>
   /** Sends a revocation to all other nodes, and returns the names of those that did not confirm it. */
   broadcast(change: UserChange): Promise<string[]>
   leftoversOf(name: string): Promise<Leftover[]>
@@ -41,7 +40,7 @@ export class UserAdmin {
   }
 
   async revoke(target: Target): Promise<Revoked> {
-    const { ledger, certificates, requireLevel, broadcast, leftoversOf } = this.options
+    const { ledger, certificates, broadcast, leftoversOf } = this.options
     const { kind, subject, select } = this.#resolve(target)
     if (kind === 'revokedName' && select().length === 0) this.#assertIsNoId(subject)
     // The caller always remains, so no command can revoke the last administrator.
@@ -49,7 +48,6 @@ export class UserAdmin {
       throw new AdminRefusal(
         'nothing was revoked, because this would end your own access: let another administrator do it, or replace your certificate with skein user renew',
       )
-    const { snapshot } = await requireLevel().catch(needsQuorum('the first revocation in an upgraded cluster'))
     const change = ledger.mark(kind, subject, true)
     await ledger.hold(change)
     const [isCommitted, unconfirmedNodes] = await Promise.all([this.#isCommitted(change), broadcast(change)])
@@ -74,7 +72,6 @@ export class UserAdmin {
       unconfirmedNodes,
       leftovers,
       hasAdministrator,
-      snapshot,
     }
   }
 

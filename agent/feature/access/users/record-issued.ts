@@ -14,7 +14,7 @@ export async function recordIssued(
 ): Promise<void> {
   const change = certificateChange(certificatePem, { timeMs: nowMs, node: '' })
   if (!change) return
-  // The node may be stopped, starting, or of an earlier release.
+  // The node may be stopped or starting.
   const ask = () => askAdmin(directory.adminSocket, recordCall, { certificatePem }).catch(() => undefined)
   let response = await ask()
   if (!response) {

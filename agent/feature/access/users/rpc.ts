@@ -22,8 +22,6 @@ export interface Revoked {
   leftovers: Leftover[]
   /** Whether the caller uses the API, or a certificate of the group system:masters still works. */
   hasAdministrator: boolean
-  /** The snapshot that was taken before the feature level was raised. */
-  snapshot?: string
 }
 
 /** Either a user's name, or the beginning of a certificate's ID. */

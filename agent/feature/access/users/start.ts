@@ -25,7 +25,6 @@ import { expiryRisks } from './risks.ts'
 import { rolesOf } from './roles.ts'
 import { admitCall, kubeconfigCall, listCall, recordCall, revokeCall } from './rpc.ts'
 import type { UserOverview } from './shared/summary.ts'
-import { revocationUse } from './state.ts'
 import { UserCertificates } from './user-certificates.ts'
 import { revocationPending } from './warnings.ts'
 
@@ -61,7 +60,6 @@ export async function start(
   const admin = new UserAdmin({
     ledger,
     certificates,
-    requireLevel: () => cluster.levels.require(revocationUse),
     broadcast: (change) => broadcast(node, change),
     leftoversOf: (name) => leftoversOf(localApi.registry, name),
   })

@@ -41,7 +41,7 @@ export function overviewText({ certificates, revokedUsers, isRecordedOnly }: Use
 }
 
 export function revokedText(target: Target, revoked: Revoked): string {
-  const { certificates, similarUsers, unconfirmedNodes, snapshot } = revoked
+  const { certificates, similarUsers, unconfirmedNodes } = revoked
   const wasAdministrator = certificates.some(({ groups }) => groups.includes(privilegedGroup))
   const leftovers = revoked.leftovers.map(({ kind, namespace, name, reason }) => [kind, namespace ?? '-', name, reason])
   return paragraphs(
@@ -61,6 +61,5 @@ export function revokedText(target: Target, revoked: Revoked): string {
     wasAdministrator &&
       !revoked.hasAdministrator &&
       "No administrator's certificate is left. Run skein kubeconfig to create a new one.",
-    snapshot && `The cluster can no longer be downgraded. The backup ${snapshot} has its earlier state.`,
   )
 }

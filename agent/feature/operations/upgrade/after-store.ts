@@ -1,4 +1,4 @@
-/** The candidate checks for a skipped release, because releases up to 0.4.0 start a trial of any newer release. */
+/** The candidate checks for a skipped release, because an earlier release may start a trial of any newer release. */
 
 import type { Started } from '../../../framework/feature.ts'
 import type { Needs } from './service.ts'

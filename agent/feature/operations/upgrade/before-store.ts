@@ -1,3 +1,4 @@
+import { previousFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
@@ -17,7 +18,8 @@ interface Needs {
 export async function start({ mesh, directory, running, signal, log }: Needs): Promise<Started> {
   const folder = directory.upgrade
   const { previous, isBehind } = await readState(folder)
-  mesh.consensus.heldLevel = previous?.featureLevel
+  // After an upgrade by hand, the record may be that of an executable that can no longer return.
+  mesh.consensus.heldLevel = previous && Math.max(previous.featureLevel, previousFeatureLevel)
   if (!isBehind || isOnTrial) return {}
   await changeState(folder, { isBehind: undefined })
   running.explainWait('store', 'the cluster needs a newer release: asking the other nodes for it')

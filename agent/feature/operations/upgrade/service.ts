@@ -10,7 +10,6 @@ import type { Keyring } from '../../../../mesh/identity/keyring.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
-import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
 import { hasOwnConfigDirectory } from '../../../config/location.ts'
@@ -20,13 +19,13 @@ import { Reconciler, type Requeue } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { takeSnapshot } from '../../data/backup/index.ts'
 import { standbyObstacle } from '../../sites/sites/index.ts'
-import { releaseCall } from './model/peer-rpc.ts'
 import { configMapIn, rebootLockName } from './model/settings.ts'
 import { rebootFailed, upgradeBlocked, upgradeFailed, upgradeIncomplete } from './model/warnings.ts'
 import { isRollback, releaseIdOf } from './plan/goal.ts'
 import { thisHost } from './reboot/host.ts'
 import { rebootFailure } from './reboot/lock.ts'
 import { Rebooter } from './reboot/rebooter.ts'
+import { confirmLevel } from './rollout/confirmation.ts'
 import { type Context, membersOf, nodeFacts, upgradeIn } from './rollout/context.ts'
 import { leadRollout } from './rollout/leader.ts'
 import { type ThisNode, upgraderOptionsOf } from './rollout/this-node.ts'
@@ -43,11 +42,11 @@ export interface Needs extends ThisNode {
   cluster: OpenCluster
   localApi: LocalApi
   running: RunningNode
+  migrateObjects(): void
   log: Logger
 }
 
-/** The last release without `skein upgrade` cannot be a member of a cluster with a higher feature level. */
-const levelOfRelease02 = 3
+const levelRecheckMs = 10_000
 
 export class UpgradeService {
   readonly context: Context
@@ -62,7 +61,7 @@ export class UpgradeService {
   #seenSpec = ''
 
   constructor(node: Needs, client: Client) {
-    const { mesh, cluster, localApi, directory } = node
+    const { mesh, localApi, directory } = node
     this.#node = node
     this.files = new FileServer(directory.upgrade)
     this.context = {
@@ -71,12 +70,6 @@ export class UpgradeService {
       logGeneration: node.keyring.operations.generation,
       view: localApi.registry.view(),
       members: () => membersOf(node),
-      isTooOld: (name) =>
-        releaseCall.ask(mesh.tunnels, cluster.membership.named(name)?.key ?? '', {}).then(
-          () => false,
-          // A node that is still starting does not serve the call either.
-          (error) => error instanceof UnknownPurposeError && !cluster.levels.has(levelOfRelease02 + 1),
-        ),
       standbyObstacle: (ignoresWorkloads) =>
         standbyObstacle(this.context.self, this.context.view, node.running.admin, ignoresWorkloads),
       health: () => node.running.status(),
@@ -127,8 +120,16 @@ export class UpgradeService {
     const { running, cluster, mesh } = this.#node
     const take = () =>
       takeSnapshot({ ...this.#node, admin: running.admin, store: cluster.store, clock: mesh.consensus.clock })
-    this.#leading = client && this.#reconciler('rollout', leadRollout({ ...this.context, client }, take), 60_000)
+    const rollOut = client && leadRollout({ ...this.context, client }, take)
+    const reconcile = async (): Promise<Requeue> => (await rollOut?.()) ?? this.#finishConfirmation()
+    this.#leading = rollOut && this.#reconciler('rollout', reconcile, 60_000)
     this.#leading?.wake()
+  }
+
+  /** Raises the level after a confirmed rollout, once every online node has given up its previous executable. */
+  async #finishConfirmation(): Promise<Requeue> {
+    if (this.#node.cluster.levels.isConfirmed || !(await this.isFinal())) return undefined
+    return (await confirmLevel(this.#node)).length > 0 ? levelRecheckMs : undefined
   }
 
   wake(): void {

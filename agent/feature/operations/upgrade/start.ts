@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs'
 import { resourcePrefix } from '../../../../api/resource/cache/key.ts'
 import { configmaps } from '../../../../api/schema/generated/resources.ts'
+import { knownFeatureLevel } from '../../../../mesh/log/codec/feature-level.ts'
+import { remedyFor } from '../../../cluster/level-gate.ts'
 import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
 import type { OnLeader } from '../../../framework/runnable.ts'
@@ -72,11 +74,14 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
       throw error instanceof ReleaseError ? new AdminRefusal(error.message) : error
     })
   const { levels } = node.cluster
-  levels.isUpgradeFinal = async () => service?.isFinal() ?? false
-  // Without a leader nothing can be confirmed, and health reports that.
-  const awaitsConfirmation = () => levels.awaitsConfirmation().catch(() => false)
+  const awaitsConfirmation = async (): Promise<boolean> => {
+    if (levels.isConfirmed || (await service?.isFinal())) return false
+    // Without a leader nothing can be confirmed, and health reports that.
+    const obstacles = await levels.obstacles(knownFeatureLevel).catch(() => undefined)
+    return obstacles?.length === 0
+  }
   return {
-    gives: { isUpgradeFinal: levels.isUpgradeFinal },
+    gives: { isUpgradeFinal: async () => service?.isFinal() ?? false },
     risks: async () => ({ risks: (await awaitsConfirmation()) ? [upgradeUnconfirmed()] : [] }),
     runnables: [{ runsOn: 'leader', client, log, start: startTerm }],
     async stop() {
@@ -100,8 +105,10 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
           if (action === 'resume-reboots') return (await import('./reboot/resume.ts')).resumeReboots(context)
           const isRolledOut =
             upgrade && admin.overviewOf(context, upgrade).phase === 'Upgraded' && !upgrade.status?.confirmedAt
-          if (action === 'confirm' && !isRolledOut && (await levels.confirmUpgrade())) return
-          await admin.steerUpgrade(context, action)
+          if (action !== 'confirm' || isRolledOut || levels.isConfirmed) return admin.steerUpgrade(context, action)
+          const obstacles = await (await import('./rollout/confirmation.ts')).confirmLevel(node)
+          if (obstacles.length > 0)
+            throw new AdminRefusal(remedyFor(obstacles, (nodes) => `finish the upgrade on ${nodes} first`))
         }),
       ),
       handle(trustCall, (request) =>

@@ -99,9 +99,7 @@ export async function enrol(
   const signature = sign(depositText(mesh.links.self), keys.secretKey).toString('hex')
   const held = { bootKey: keys.publicKey.toString('hex'), share: share.toString('hex'), signature }
   await depositCall.ask(mesh.tunnels, holder!, { method, held }).catch((error) => {
-    throw error instanceof UnknownPurposeError
-      ? new Error('it is still starting, or runs an older release: upgrade it')
-      : error
+    throw error instanceof UnknownPurposeError ? new Error('it is still starting') : error
   })
   return tried(present ?? wrap(share, diskKey), share)
 }

@@ -15,7 +15,6 @@ export async function usersOfNode(store: Store, directory: string, options: Part
   const admin = new UserAdmin({
     ledger,
     certificates,
-    requireLevel: async () => ({}),
     broadcast: none,
     leftoversOf: none,
     ...options,

@@ -18,7 +18,7 @@ const start: Subcommand<
     'You can leave out "start" before a URL or a path with a slash. The rollout continues if you press Ctrl-C.',
   examples: {
     'skein upgrade start ./release --dry-run': 'Verify the release and show the order of the nodes.',
-    'skein upgrade start https://example.com/skein/0.3.0': 'Upgrade the cluster and show the progress.',
+    'skein upgrade start https://example.com/skein/0.7.0': 'Upgrade the cluster and show the progress.',
   },
   declare(command) {
     command
@@ -64,7 +64,9 @@ const status: Subcommand<RunningNodeFlags & { watch?: boolean }> = {
     if (flags.watch) return follow(flags, context)
     const { upgrade, awaitsConfirmation } = await askNode(flags, upgradeStatusCall)
     if (awaitsConfirmation && context.output === 'text')
-      context.print('The nodes were upgraded by hand. A downgrade is possible until you run skein upgrade confirm.')
+      context.print(
+        'The cluster was upgraded by hand, or restored from an earlier release. A downgrade is possible until you run skein upgrade confirm.',
+      )
     else printOverview(upgrade, context)
     return 0
   },
@@ -138,7 +140,7 @@ export const command: CommandGroup = {
       ...steering('confirm', 'give up the rollback and allow new data formats', 'The upgrade becomes permanent.'),
       async preview(flags) {
         const { upgrade, awaitsConfirmation } = await askNode(flags, upgradeStatusCall)
-        if (awaitsConfirmation) return ['take a backup, and switch to data that the previous release cannot read']
+        if (awaitsConfirmation) return ['switch to data that the previous release cannot read']
         return upgrade ? [`make release ${upgrade.version} permanent: skein upgrade rollback stops working`] : []
       },
     },

@@ -58,7 +58,7 @@ export async function follow(flags: RunningNodeFlags, context: CommandContext, s
 
 async function nextOverview(flags: RunningNodeFlags, context: CommandContext): Promise<Overview | undefined> {
   let refusals = 0
-  // A starting node may refuse briefly. After a rollback to 0.3.0, it never serves remote calls again.
+  // A starting node may refuse briefly.
   const mayPass = (error: unknown): boolean => isTransient(error) || ++refusals < 20
   try {
     return (await retrying(patienceMs, context, () => answered(askNode(flags, upgradeStatusCall)), mayPass)).upgrade

@@ -3,8 +3,9 @@ import { defineRisk } from '../../../../framework/warning.ts'
 export const upgradeUnconfirmed = defineRisk(
   {
     code: 'upgrade-unconfirmed',
-    summary: 'All nodes were upgraded by hand, and protected namespaces still work as in the previous release.',
+    summary:
+      'The cluster was upgraded by hand or restored from an earlier release, and still writes only data that the previous release can read.',
     remedy: 'When you no longer need a downgrade, run skein upgrade confirm.',
   },
-  () => ({ text: 'the upgrade is not confirmed, so protected namespaces still fail over as in the previous release' }),
+  () => ({ text: 'the upgrade is not confirmed, so new data formats are not used yet' }),
 )

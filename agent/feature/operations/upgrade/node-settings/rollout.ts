@@ -1,6 +1,6 @@
 /**
  * Passes the turn from node to node. The turn is the lock of the reboots, which upgrades respect too. A full peer takes it for itself,
- * so a rollout also works under a leader of release 0.4.0. The leader takes it for edge nodes.
+ * and the leader takes it for edge nodes.
  */
 
 import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
@@ -23,7 +23,7 @@ import { settingsFailed, settingsWaiting } from './warnings.ts'
 const silenceMs = 30_000
 /** Beyond the trial itself: for its restarts, or for a reboot after a power cut. */
 const returnMs = 10 * 60_000
-const silentText = 'it does not report on its settings; release 0.4.0 needs an upgrade first'
+const silentText = 'it does not report on its settings: check it with skein status'
 
 export class Rollout {
   /** When each node was first seen without a report on its goal. */
@@ -101,9 +101,7 @@ export class Rollout {
     const { timeoutMs, settleMs } = settingsIn(view)
     const timeAfter = (delayMs: number) => new Date(nowMs() + delayMs).toISOString()
     const [since, until] = [timeAfter(0), timeAfter(turnStartMs + timeoutMs + settleMs + returnMs)]
-    // With these fields, a holder that is downgraded to 0.4.0 releases the lock once it is healthy, and uncordons nothing.
-    const ofReboot = { bootId: '', wasCordoned: 'true', tolerated: '*' }
-    const data: SettingsLock = { node: name, step: 'settings', goal, since, until, ...ofReboot }
+    const data: SettingsLock = { node: name, step: 'settings', goal, since, until }
     await this.#maps.create({ metadata: { name: rebootLockName, namespace: settingsNamespace }, data })
   }
 

@@ -1,4 +1,4 @@
-/** The node's file with its settings from the cluster. Release 0.4.0 ignores the file. */
+/** The node's file with its settings from the cluster. */
 
 import { readPrivateFile, writePrivateFile } from '../../../../../mesh/identity/private-file.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'

@@ -9,8 +9,7 @@ const lastMinors: Record<number, number> = {}
 
 /** Patch releases and development builds belong to their minor release. */
 function seriesOf(version: string): Series {
-  // Release 0.3.0 reports 0.2.0. The real 0.2.0 has no `skein upgrade`, and reports nothing.
-  const [major, minor] = (version === '0.2.0' ? '0.3.0' : version).split('.').map(Number)
+  const [major, minor] = version.split('.').map(Number)
   return [major!, minor!]
 }
 

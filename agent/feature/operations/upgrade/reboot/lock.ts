@@ -13,8 +13,8 @@ export type RebootLock = {
   failure?: string
 }
 
-/** The same ConfigMap while a node tries new settings. Release 0.4.0 takes it for a reboot, and so starts no upgrade or reboot. */
-export type SettingsLock = Omit<RebootLock, 'step'> & {
+/** The same ConfigMap while a node tries new settings. */
+export type SettingsLock = Pick<RebootLock, 'node' | 'since'> & {
   step: 'settings'
   /** The settings that the node may try. */
   goal: string

@@ -20,7 +20,6 @@ import { rollbackPrefix } from '../shared/title.ts'
 import { isStored, storeCopy } from '../switch/executables.ts'
 import { type Context, nodeFacts, openSites, readUpgrade } from './context.ts'
 import { ensureCrd } from './leader.ts'
-import { findOldNodes, oldNodeReport } from './old-nodes.ts'
 import { findSkew } from './skew-check.ts'
 
 export function overviewOf(context: Context, upgrade: Upgrade): Overview {
@@ -35,14 +34,11 @@ export function overviewOf(context: Context, upgrade: Upgrade): Overview {
     version: upgrade.status?.nodes?.[node.name]?.version,
     isWindowOpen: isOpen(node.site),
   }))
-  const oldLeader = nodes.find(({ role, message }) => role === 'leader' && message === oldNodeReport.message)
   return {
     version: parseManifest(spec.manifest).version,
     isRollback: isRollback(upgrade) || undefined,
     phase,
-    message: oldLeader
-      ? `upgrade the leader ${oldLeader.name} by hand: ${oldLeader.message}`
-      : message.replace(rollbackPrefix, ''),
+    message: message.replace(rollbackPrefix, ''),
     snapshot,
     upgradedAt,
     confirmedAt,
@@ -85,16 +81,6 @@ export async function startUpgrade(
   }
   if (nodes.some(({ name, isEdge }) => isEdge && name === spec.canary))
     throw new AdminRefusal(`${spec.canary} is an edge node, which follows the full peers: choose another canary`)
-  // A voter may become the leader, which runs the rollout.
-  const old = await findOldNodes(
-    context,
-    nodes.filter(({ role }) => isDryRun || role !== 'learner'),
-  )
-  const oldVoters = old.flatMap(({ name, role }) => (role === 'learner' ? [] : name)).join(', ')
-  if (oldVoters)
-    throw new AdminRefusal(
-      `upgrade these voters by hand first, because their release has no "skein upgrade": ${oldVoters}`,
-    )
   const replaceable = async () => {
     const stored = await readUpgrade(client)
     if (stored && stored.spec.manifest !== spec.manifest && overviewOf(context, stored).phase === 'Progressing') {
@@ -121,8 +107,6 @@ export async function startUpgrade(
   }
   if (isDryRun) {
     const overview = overviewOf(context, fresh)
-    for (const node of overview.nodes)
-      if (old.some(({ name }) => name === node.name)) Object.assign(node, oldNodeReport)
     if (isUploaded) overview.storedFiles = manifest.files.flatMap((file) => (isStored(folder, file) ? file.name : []))
     return { ...overview, message: 'dry run' }
   }

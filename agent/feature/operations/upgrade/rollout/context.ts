@@ -24,8 +24,6 @@ export interface Context {
   /** This node's copy of the state, which may be stale. */
   view: StoredObjects
   members(): (Pick<NodeFacts, 'name' | 'role' | 'isEdge'> & { isLinked: boolean })[]
-  /** Asks whether the node's release lacks this feature. False if the node does not respond. */
-  isTooOld?(name: string): Promise<boolean>
   /** Why the site's other servers could not take over from this one now. Absent on an edge node. */
   standbyObstacle?(ignoresWorkloads?: boolean): Promise<string | undefined>
   health(): Promise<Health>

@@ -8,10 +8,7 @@ import { goalOf, isConfirmed, isRollback, releaseIdOf } from '../plan/goal.ts'
 import { planRollout } from '../plan/plan.ts'
 import { type Progress, type Upgrade, upgradeName, upgrades } from '../shared/kind.ts'
 import { rollbackPrefix } from '../shared/title.ts'
-import { type Context, nodeFacts, openSites, upgradeIn, writeReport } from './context.ts'
-import { findOldNodes, oldNodeReport } from './old-nodes.ts'
-
-const silenceMs = 10_000
+import { type Context, nodeFacts, openSites, upgradeIn } from './context.ts'
 
 /** A cluster that trusts no key does not carry the CRD. */
 export async function ensureCrd({ view, client }: Context): Promise<void> {
@@ -22,8 +19,6 @@ export async function ensureCrd({ view, client }: Context): Promise<void> {
 export function leadRollout(context: Context, takeSnapshot: () => Promise<string>): () => Promise<Requeue> {
   /** Outlives a conflict when the status is written. */
   let taken: { goal: string; name: string } | undefined
-  /** Most nodes report at once, so only those that stay silent are asked for their release. */
-  let asked: { goal: string; atMs: number } | undefined
   return async () => {
     await ensureCrd(context)
     const upgrade = upgradeIn(context.view)
@@ -46,14 +41,6 @@ export function leadRollout(context: Context, takeSnapshot: () => Promise<string
       return 0
     }
     const [goal, nodes] = [goalOf(upgrade), nodeFacts(context, upgrade)]
-    if (asked?.goal !== goal) asked = { goal, atMs: context.nowMs() }
-    if (context.nowMs() - asked.atMs >= silenceMs) {
-      const old = await findOldNodes(context, nodes)
-      asked.atMs = context.nowMs()
-      const outcome = isRollback(upgrade) ? ({ phase: 'Done', message: '' } as const) : oldNodeReport
-      for (const { name } of old) await writeReport(context.client, name, { ...outcome, goal, version: '', holds: [] })
-      if (old.length > 0) return 0
-    }
     const lock = configMapIn(context.view, rebootLockName)?.data
     const { progress, needsSnapshot, requeueMs } = planRollout({
       upgrade,

@@ -232,6 +232,15 @@ test.each(['confirm', 'rollback', 'abort'])(
   },
 )
 
+test('the next upgrade ends the hold on the feature level before any node restarts', async () => {
+  await start(next)
+  await run()
+  await start(script('good'), { version: '99.0.1' })
+  const held: unknown[] = []
+  await step(1, { holdLevel: (level) => held.push(level) })
+  expect([held, (await readState(at(1, 'upgrade'))).previous]).toEqual([[undefined], undefined])
+})
+
 test('an Upgrade that is deleted and created again can be rolled back', async () => {
   await start(next)
   await run()
@@ -260,22 +269,6 @@ test('a download stops and waits outside the transfer hours', async () => {
   await step(0, { mayDownload })
   expect(stored().status!.nodes!['node-0']!.message).toContain('transfer hours')
   expect(await run()).toBe('Upgraded')
-})
-
-test('a release without the feature is refused on a voter, and otherwise passed over and named', async () => {
-  await start(next)
-  context.isTooOld = async (name) => name === 'node-0'
-  await expect(start(next)).rejects.toThrow('voters by hand first')
-  let nowMs = 0
-  const reconcile = leadRollout({ ...context, nowMs: () => nowMs }, async () => 'snapshot')
-  for (; nowMs < 100_000; nowMs += 10_000) {
-    for (const index of [1, 2]) await step(index)
-    await reconcile()
-  }
-  expect([installed(), stored().status!.message]).toEqual(['old new new', 'install the release by hand on: node-0'])
-  // The node was only starting, or has been upgraded by hand to an earlier release.
-  await step(0)
-  expect(stored().status!.nodes!['node-0']!.phase).not.toBe('Manual')
 })
 
 test('a node that still counts as offline does not download, because its neighbours would ignore its claim', async () => {

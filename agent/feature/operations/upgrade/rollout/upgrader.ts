@@ -133,6 +133,8 @@ export class Upgrader {
         verifyRelease(spec.manifest, spec.signature, trustedKeysIn(view)).manifest,
         release.target,
       )
+      // This upgrade ends the rollback of an earlier one, whose level the next release would refuse.
+      if (previous && !isOwnPrevious) await this.#forgetPrevious(files)
       if (!isStored(folder, file)) return this.fetcher.fetch(upgrade, file, this.#report.bind(this, upgrade))
       await storeCopy(folder, running, await this.#measure())
       candidate = file

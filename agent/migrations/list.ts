@@ -1,0 +1,10 @@
+import { configKeys } from './config-keys.ts'
+import type { Migration } from './migration.ts'
+import { secretsEncryption } from './secrets-encryption.ts'
+
+/** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
+export const migrations: readonly Migration[] = [configKeys, secretsEncryption]
+
+export const configMigrations = migrations.filter((migration) => 'migrateConfig' in migration)
+export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)
+export const objectMigrations = migrations.filter((migration) => 'plan' in migration)
