@@ -81,7 +81,7 @@ test('a policy for the cluster holds on all nodes, and one that makes no sense i
 }, 120_000)
 
 test("every node validates the features' settings", async () => {
-  const create = ['-n', 'kube-system', 'create', 'configmap', 'skein-snapshots', '--from-literal=every=daily']
+  const create = ['-n', 'kube-system', 'create', 'configmap', 'skein-backup', '--from-literal=every=daily']
   for (const node of [first, second]) await expect(node.kubectl(create)).rejects.toThrow('data[every]: Invalid value')
 }, 120_000)
 

@@ -17,11 +17,7 @@ test('an export of every setting applies to a new cluster in one pass, and expor
     const { objects, settings } = await nodeState()
     const names = objects.flatMap(({ name, isManaged }) => (isManaged ? [] : `name: ${name.replace(/NAME$/, '')}`))
     const expected = [...names, ...settings.map(({ resource }) => `kind: ${resource.kind}\n`)]
-    // The values of these two are in skein-backup.
-    expect(expected.filter((text) => !exported.includes(text))).toEqual([
-      'name: skein-snapshots',
-      'name: skein-volume-backups',
-    ])
+    expect(expected.filter((text) => !exported.includes(text))).toEqual([])
     expect(exported).toContain('every: "6h"')
     expect(exported).not.toMatch(/^ *(uid|resourceVersion|managedFields|status|skein.local\/author):|last-applied/m)
     const withoutSecrets = await source.ask('export')

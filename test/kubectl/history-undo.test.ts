@@ -90,7 +90,7 @@ test(
 )
 
 test('kubectl cannot write invalid settings, but can correct stored ones, and the correction can be undone', async () => {
-  const metadata = { name: 'skein-snapshots', namespace: 'kube-system' }
+  const metadata = { name: 'skein-backup', namespace: 'kube-system' }
   const apply = (data: object, ...flags: string[]) =>
     t.kubectlWith(
       { input: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }) },
@@ -100,7 +100,7 @@ test('kubectl cannot write invalid settings, but can correct stored ones, and th
       ...flags,
     )
   const onSchedule = (verb: string, ...rest: string[]) =>
-    t.kubectl(verb, '-n', 'kube-system', 'configmap/skein-snapshots', ...rest)
+    t.kubectl(verb, '-n', 'kube-system', 'configmap/skein-backup', ...rest)
   const refusal = 'is invalid: data[every]: Invalid value: "daily": expected never, or from 10s to 366d, such as 6h'
   for (const flags of [[], ['--server-side'], ['--dry-run=server']]) {
     expect(await apply({ every: 'daily' }, ...flags)).toMatchObject({

@@ -20,13 +20,12 @@ import type { SnapshotFeed } from './scheduled/feed.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
-import { changedSchedule, scheduleObject } from './scheduled/settings.ts'
 import { BackupSettings } from './settings/cluster-settings.ts'
 import type { Sources } from './settings/requests.ts'
 import { destinationRisks } from './settings/risks.ts'
 import { addDestinationCall, removeDestinationCall, showSettingsCall } from './settings/rpc.ts'
-import { earlierObjects } from './settings/schema.ts'
-import { confirmedSchedule, storeSettings } from './settings/stored.ts'
+import { backupObject, backupSchema, scheduleValues } from './settings/schema.ts'
+import { confirmedKeep, storeSettings } from './settings/stored.ts'
 import { StructureWatch } from './structure/structure-watch.ts'
 
 /** What backups need of the feature `users`, whose folder imports this one indirectly. */
@@ -69,7 +68,6 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const isSilent = liveKeyring.current.operations.isPractice
   const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, isSilent, hasMember, log })
   await settings.synced()
-  const schedule = () => settings.dataOf(scheduleObject)
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
   const { clock } = mesh.consensus
   let keeper: SnapshotScheduler | undefined
@@ -107,13 +105,13 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
       clock,
       log,
       credentialsFile,
-      schedule,
+      schedule: () => settings.schedule,
       runTransfer: node.attribution.transfers('backups'),
       folder: directory.snapshots,
       dueFile: directory.snapshotDue,
       peers: { links: mesh.links, tunnels, members: () => membership.members },
       destinations: () => settings.own,
-      readSchedule: () => confirmedSchedule(client),
+      readKeep: () => confirmedKeep(client),
       recording: () => structure.recording(),
       reported() {
         for (const listener of statusListeners) listener()
@@ -187,9 +185,9 @@ function adminHandlers(sources: Sources, open: () => Promise<SnapshotScheduler>)
     handle(pruneSnapshotsCall, async () => ({ problems: await (await open()).pruneEverywhere() })),
     handle(checkSnapshotsCall, async () => (await open()).check()),
     handle(scheduleCall, async (changes) => {
-      const data = changedSchedule(settings.dataOf(scheduleObject), changes)
-      if (Object.keys(changes).length > 0) await storeSettings(client, earlierObjects.schedule, changes, data)
-      return data
+      if (Object.keys(changes).length === 0) return scheduleValues(settings.dataOf(backupObject))
+      backupSchema.read(changes)
+      return scheduleValues(await storeSettings(client, changes))
     }),
     handle(showSettingsCall, async () => (await requests()).showSettings(sources)),
     handle(addDestinationCall, async (request) => (await requests()).addDestination(sources, request)),

@@ -28,13 +28,12 @@ import {
   SnapshotRepository,
   type SnapshotRepositoryOptions,
 } from './repository.ts'
-import { parseSchedule, type Schedule } from './settings.ts'
+import type { Schedule } from './settings.ts'
 import {
   backupsExpire,
   snapshotCheckFailed,
   snapshotFailed,
   snapshotFetchFailed,
-  snapshotScheduleInvalid,
   snapshotUploadFailed,
 } from './warnings.ts'
 
@@ -44,10 +43,10 @@ export interface SnapshotSchedulerOptions extends SnapshotRepositoryOptions {
   destinations(): readonly Address[]
   /** Called before each snapshot. Its result is called once the snapshot is on this node's disk. */
   recording?(): () => Promise<void>
-  /** The data of the schedule's ConfigMap as this node last saw it, which may be stale. */
-  schedule(): Record<string, string> | undefined
-  /** The same by a linearizable read. Rejects without quorum. */
-  readSchedule(): Promise<Record<string, string> | undefined>
+  /** The schedule as this node last saw it, which may be stale. */
+  schedule(): Schedule
+  /** The number of snapshots to keep, by a linearizable read. Rejects without quorum. */
+  readKeep(): Promise<number>
   /** A file that exists from a restore or recovery until a snapshot of the new state is taken. */
   dueFile: string
   /** Called when `status` has been updated. */
@@ -59,7 +58,6 @@ const retryMs = 5 * 60_000
 
 /** The warning for each step that can fail. */
 const failures = {
-  schedule: snapshotScheduleInvalid,
   take: snapshotFailed,
   fetch: snapshotFetchFailed,
   check: snapshotCheckFailed,
@@ -170,7 +168,7 @@ export class SnapshotScheduler {
   /** This node's part of `pruneEverywhere`. */
   pruneAll(): Promise<void> {
     return this.#inTurn(async () => {
-      const { keep } = parseSchedule(await this.#options.readSchedule())
+      const keep = await this.#options.readKeep()
       this.#inventories.expire()
       await this.stock.pruneAll(keep, this.#leftOver(await this.#look(), keep))
       await this.#report()
@@ -198,7 +196,7 @@ export class SnapshotScheduler {
       ...(silent.length > 0 && { silentNodes: silent.length }),
       problems: [
         ...problems,
-        ...silent.map(({ name }) => `${name} did not list its backups: it is unreachable, or runs an earlier release`),
+        ...silent.map(({ name }) => `${name} did not list its backups: it is unreachable, or still starting`),
       ],
     }
   }
@@ -226,11 +224,10 @@ export class SnapshotScheduler {
 
   /** Reads the schedule only if there is something to remove, and only once. */
   #confirmingOnce(): ConfirmedKeep {
-    const { readSchedule, log } = this.#options
+    const { readKeep, log } = this.#options
     let keep: ReturnType<ConfirmedKeep> | undefined
     return () => {
-      keep ??= readSchedule().then(
-        (data) => this.#parse(data).keep,
+      keep ??= readKeep().catch(
         (error: Error) =>
           void log.info('no snapshot is removed until a quorum confirms the schedule', { error: error.message }),
       )
@@ -265,21 +262,11 @@ export class SnapshotScheduler {
     const foundedMs = Math.min(...peers.members().map(({ joinedMs }) => joinedMs))
     return {
       all,
-      schedule: this.#parse(this.#options.schedule()),
+      schedule: this.#options.schedule(),
       lacksElder: missesEarlierMember(peers),
       // A cluster that was created with a clock in the future must not wait for that date.
       foundedMs: foundedMs > clock.nowMs() + hourMs ? 0 : foundedMs,
       nowMs: clock.nowMs(),
-    }
-  }
-
-  #parse(data: Record<string, string> | undefined): Schedule {
-    this.#problems.delete('schedule')
-    try {
-      return parseSchedule(data)
-    } catch (error) {
-      this.#problems.set('schedule', (error as Error).message)
-      return { ...parseSchedule(), keep: Number.POSITIVE_INFINITY }
     }
   }
 

@@ -1,5 +1,4 @@
 import { defineWarning } from '../../../../framework/warning.ts'
-import { scheduleObject } from './settings.ts'
 
 export const snapshotOverdue = defineWarning(
   {
@@ -28,20 +27,6 @@ export const snapshotCopiesMissing = defineWarning(
   (holders: readonly string[], full: readonly string[]) => ({
     text: `the newest backup is stored only on ${holders.join(' and ')}`,
     remedy: `free some space on the disk of ${full.join(' or ')}`,
-  }),
-)
-
-export const snapshotScheduleInvalid = defineWarning(
-  {
-    code: 'snapshot-schedule-invalid',
-    severity: 'warning',
-    scope: 'cluster',
-    causedBy: [],
-    summary: 'The backup schedule is invalid.',
-    remedy: 'Set it again with skein backup schedule.',
-  },
-  (reason: string) => ({
-    text: `the ConfigMap ${scheduleObject.namespace}/${scheduleObject.name} is invalid, so backups are taken daily and none is removed: ${reason}`,
   }),
 )
 

@@ -9,17 +9,18 @@ import { backupSecrets, decodeSecretData, settingsNamespace } from '../../../../
 import type { Warning } from '../../../../framework/warning.ts'
 import type { Address } from '../destination/address.ts'
 import type { Credentials } from '../destination/credentials.ts'
+import type { Schedule } from '../scheduled/settings.ts'
 import { announcedStores, listedStores, withdrawStores } from '../volume/store/announcement.ts'
+import { formerObjects } from './former-objects.ts'
 import {
   backupObject,
   backupSchema,
   type ClusterDestination,
   credentialsSchema,
-  earlierObjects,
+  scheduleOf,
   stateObject,
-  valuesFor,
 } from './schema.ts'
-import { changeConfigMap, copySettings, readConfigMap, withValues } from './stored.ts'
+import { changeConfigMap, readConfigMap } from './stored.ts'
 import { backupDestinationLost, backupSettingsInvalid, practiceCluster } from './warnings.ts'
 
 export interface BackupSettingsOptions {
@@ -31,7 +32,7 @@ export interface BackupSettingsOptions {
   members(): string[]
   /** This node's key, if it was restored with `--practice`. */
   practiceKey?: string
-  /** The keyring marks a practice cluster. Restores by 0.5.0 and earlier have only `practiceKey`, and silence only backups. */
+  /** The keyring marks a practice cluster. A cluster that an earlier release restored has only `practiceKey`, which silences only backups. */
   isSilent?: boolean
   hasMember?(key: string): boolean
   log: Logger
@@ -43,7 +44,7 @@ export interface BackupState {
   destinations?: string
   /** `structureOf` the cluster at its newest snapshot. */
   structure?: string
-  /** `revocationsOf` its users at that snapshot. Nodes of 0.5.0 compare `structure` too, so it cannot include them. */
+  /** `revocationsOf` its users at that snapshot. */
   revocations?: string
   /** The key of the node that was restored for practice, for the nodes that join it. Another restore ends its membership. */
   practice?: string
@@ -69,7 +70,7 @@ export class BackupSettings {
     const inSettings = (fieldSelector: string) => ({ namespace: settingsNamespace, fieldSelector, log })
     this.#options = options
     this.#configMaps = new Map(
-      [backupObject, stateObject, ...Object.values(earlierObjects)].map(({ name }) => [
+      [backupObject, stateObject, ...formerObjects].map(({ name }) => [
         name,
         createInformer(client, configmaps, inSettings(`metadata.name=${name}`)),
       ]),
@@ -120,9 +121,16 @@ export class BackupSettings {
     return backupSchema.inspect(this.dataOf(backupObject)).values.destinations ?? []
   }
 
-  /** Changes with every setting and credential, and reveals none. */
+  get schedule(): Schedule {
+    return scheduleOf(this.dataOf(backupObject))
+  }
+
+  /**
+   * Changes with every setting and credential, and reveals none. Nodes of 0.6.0 include the former ConfigMaps, and nodes whose digests
+   * differ would take snapshots in turn without end.
+   */
   get versions(): unknown[] {
-    const data = [backupObject, ...Object.values(earlierObjects)].map((object) => this.dataOf(object) ?? {})
+    const data = [backupObject, ...formerObjects].map((object) => this.dataOf(object) ?? {})
     return [data, this.listed.map(({ secret }) => this.#secret(secret)?.metadata?.resourceVersion)]
   }
 
@@ -184,18 +192,13 @@ export class BackupSettings {
 
   /** Whether `write` has something to do. */
   get isBehind(): boolean {
-    const isCopied = Object.values(earlierObjects).every((earlier) => {
-      const stored = this.#configMaps.get(earlier.name)!.list()[0] ?? {}
-      return withValues(stored, valuesFor(earlier, this.dataOf(backupObject))) === undefined
-    })
     const isWithdrawn = this.#nodes.list().every((node) => outdatedStores(node, this.listed).length === 0)
-    return !isCopied || !isWithdrawn || !Bun.deepEquals({ ...this.state, ...this.#observed }, this.state)
+    return !isWithdrawn || !Bun.deepEquals({ ...this.state, ...this.#observed }, this.state)
   }
 
-  /** Copies the settings to the earlier ConfigMaps and the Nodes, and remembers the destinations. */
+  /** Withdraws removed destinations from the Nodes, and remembers the present ones. */
   async write(): Promise<void> {
     const { client } = this.#options
-    await copySettings(client)
     const { destinations = [] } = backupSchema.inspect((await readConfigMap(client, backupObject))?.data).values
     for (const node of this.#nodes.list()) {
       const outdated = outdatedStores(node, destinations)

@@ -9,7 +9,6 @@ import { type Address, locationOf } from '../destination/address.ts'
 import type { ExpiryCheck } from '../destination/destination.ts'
 import { withDestination } from '../destination/open.ts'
 import { snapshotsAmong } from '../scheduled/name.ts'
-import { scheduleByDefault } from '../scheduled/settings.ts'
 import type { BackupSettings } from './cluster-settings.ts'
 import type { AddedDestination, addDestinationCall, ShownSettings } from './rpc.ts'
 import {
@@ -17,10 +16,10 @@ import {
   backupSchema,
   credentialsSchema,
   destinationLine,
-  earlierObjects,
   parseDestination,
+  scheduleValues,
 } from './schema.ts'
-import { changeConfigMap, readConfigMap } from './stored.ts'
+import { changeConfigMap } from './stored.ts'
 
 export interface Sources {
   client: Client
@@ -40,16 +39,10 @@ const secretFor = (address: string): string =>
 const addressOf = (line: string): string => line.trim().split(/\s/, 1)[0]!
 
 export function showSettings({ settings }: Sources): ShownSettings {
-  const data: Record<string, string> = { ...scheduleByDefault }
-  for (const earlier of Object.values(earlierObjects)) {
-    for (const [own, key] of Object.entries(earlier.keys)) {
-      const value = settings.dataOf(earlier)?.[own]
-      if (value !== undefined) data[key] = value
-    }
-  }
+  const data = settings.dataOf(backupObject)
   const listed = settings.listed.map(({ address }) => address.text)
   return {
-    data: { ...data, ...settings.dataOf(backupObject) },
+    data: { ...scheduleValues(data), ...data },
     destinations: [...settings.all].map(([name, nodes]) => ({ name, nodes, isListed: listed.includes(name) })),
     isPractice: settings.isPractice,
   }
@@ -89,7 +82,6 @@ export async function addDestination(
   if (expiry?.problem && !spellings.includes(where) && !expiry.hasBackups)
     refuse(`nothing was changed, because ${expiry.problem}: remove the rule, or limit it to noncurrent versions`)
   const isFirst = spellings.length === 0 && !settings.isPractice
-  const isUndecided = isFirst && (await readConfigMap(client, earlierObjects.volumes))?.data?.enabled === undefined
   const data = Object.fromEntries(
     Object.entries(credentials).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
   )
@@ -103,7 +95,7 @@ export async function addDestination(
   await client.resource(secrets, namespace).patch(secret, object, { type: 'apply', force: true, fieldManager: 'skein' })
   let enablesVolumes = false
   await changeConfigMap(client, backupObject, (stored) => {
-    enablesVolumes = isUndecided && stored.data?.volumes === undefined
+    enablesVolumes = isFirst && stored.data?.volumes === undefined
     const destinations = edited(stored.data?.destinations)
     return { ...stored, data: { ...stored.data, destinations, ...(enablesVolumes && { volumes: 'true' }) } }
   })

@@ -1,18 +1,18 @@
 /** The cluster's backup settings: one ConfigMap, and a Secret for each destination. Pure. */
-import type { ConfigMap } from '../../../../../api/schema/generated/types/core-v1.ts'
 import {
   backupConfigMap,
   backupSecrets,
   lines,
   type Reject,
   type SettingKey,
+  type SettingsData,
   SettingsSchema,
   settingsNamespace,
 } from '../../../../framework/settings.ts'
 import { type Address, locationOf, parseAddress } from '../destination/address.ts'
 import { credentialChoices, credentialNames } from '../destination/credentials.ts'
-import { scheduleObject, scheduleSchema } from '../scheduled/settings.ts'
-import { settingsObject as volumesObject, settingsSchema as volumesSchema } from '../volume/model/settings.ts'
+import { maxKeep, type Schedule, scheduleByDefault, scheduleKeys } from '../scheduled/settings.ts'
+import { type VolumeSettings, settingsSchema as volumesSchema } from '../volume/model/settings.ts'
 
 export const backupObject = { namespace: settingsNamespace, name: backupConfigMap }
 /** What Skein remembers about backups. */
@@ -70,9 +70,7 @@ const destinations: SettingKey<ClusterDestination[]> = {
 export const backupSchema = new SettingsSchema({
   keys: {
     destinations,
-    // Without defaults: a key that is absent leaves the value of the earlier ConfigMap in force.
-    every: { parse: scheduleSchema.spec.keys.every.parse },
-    keep: { parse: scheduleSchema.spec.keys.keep.parse },
+    ...scheduleKeys,
     volumes: volumesSchema.spec.keys.enabled,
     volumeRate: volumesSchema.spec.keys.rate,
   },
@@ -109,19 +107,34 @@ export const credentialsSchema = new SettingsSchema({
   },
 })
 
-/** The ConfigMaps of earlier releases, with the key of `skein-backup` for each of their keys. */
-export const earlierObjects = {
-  schedule: { ...scheduleObject, keys: { every: 'every', keep: 'keep' } },
-  volumes: { ...volumesObject, keys: { enabled: 'volumes', rate: 'volumeRate' } },
+/** The data of `skein-backup` without invalid values and unknown keys. */
+export function validValues(data: SettingsData = {}): Record<string, string> {
+  const { problems, unknownKeys } = backupSchema.inspect(data)
+  const invalid = [...unknownKeys, ...problems.map(({ key }) => key)]
+  return Object.fromEntries(
+    Object.entries(data).flatMap(([key, value]) =>
+      value === undefined || invalid.includes(key) ? [] : [[key, value]],
+    ),
+  )
 }
 
-export type EarlierObject = { namespace: string; name: string; keys: Record<string, string> }
+/** Whether `keep` is invalid, or may be misspelled. The default must not remove backups then. */
+export function hasDoubtfulKeep(data: SettingsData = {}): boolean {
+  if (data.keep !== undefined) return validValues(data).keep === undefined
+  return backupSchema.inspect(data).unknownKeys.length > 0
+}
 
-/** The values that the data of `skein-backup` sets in an earlier ConfigMap. */
-export function valuesFor({ keys }: EarlierObject, data: ConfigMap['data'] = {}): Record<string, string> {
-  const { problems, unknownKeys } = backupSchema.inspect(data)
-  const valid = Object.fromEntries(Object.entries(data).filter(([name]) => !problems.some(({ key }) => key === name)))
-  // A misspelled or invalid `keep` must not let the default remove backups.
-  if (unknownKeys.length > 0 || 'keep' in data) valid.keep ??= '1000'
-  return Object.fromEntries(Object.entries(keys).flatMap(([own, key]) => (key in valid ? [[own, valid[key]!]] : [])))
+/** The values of `every` and `keep` that are in force. */
+export function scheduleValues(data?: SettingsData): typeof scheduleByDefault {
+  const { every = scheduleByDefault.every, keep = scheduleByDefault.keep } = validValues(data)
+  return { every, keep: hasDoubtfulKeep(data) ? `${maxKeep}` : keep }
+}
+
+export function scheduleOf(data?: SettingsData): Schedule {
+  const { every, keep } = backupSchema.read(scheduleValues(data))
+  return every === 'never' ? { keep } : { everyMs: every, keep }
+}
+
+export function volumeSettingsOf({ volumes, volumeRate }: SettingsData = {}): VolumeSettings {
+  return volumesSchema.inspect({ enabled: volumes, rate: volumeRate }).values
 }

@@ -19,11 +19,10 @@ import { announcedStores, announceStores } from '../volume/store/announcement.ts
 import { BackupSettings } from './cluster-settings.ts'
 import { destinationGuard } from './guard.ts'
 import { addDestination, removeDestination, showSettings } from './requests.ts'
-import { backupSchema, credentialsSchema, earlierObjects } from './schema.ts'
+import { backupSchema, credentialsSchema } from './schema.ts'
 import { state } from './state.ts'
-import { confirmedSchedule, storeSettings } from './stored.ts'
+import { confirmedKeep, storeSettings } from './stored.ts'
 
-const { schedule, volumes } = earlierObjects
 const s3 = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hush', AWS_REGION: 'eu-west-1' }
 const bucket = 's3://backups/shop secret=skein-backup-s3'
 let localApi: LocalApi
@@ -142,33 +141,43 @@ test('destinations and credentials apply without a restart, and a practice clust
   expect(settings.own[0]!.isReadOnly).toBeUndefined()
 })
 
-test('the ConfigMaps that earlier releases read follow the object, and get their own values back', async () => {
-  const earlier = () => [schedule, volumes].map((object) => settings.dataOf(object) ?? {})
-  await storeSettings(client, schedule, { every: '6h' }, { every: '6h', keep: '9' })
-  await write('skein-backup', { keep: '30', volumes: 'true' })
-  expect(await confirmedSchedule(client)).toEqual({ every: '6h', keep: '30' })
+test('a command changes only its own keys, and a removed key has its default again', async () => {
+  await storeSettings(client, { every: '6h', keep: '9' })
+  await storeSettings(client, { volumes: undefined, volumeRate: '2M' })
   await settle()
-  expect(earlier()).toEqual([{ every: '6h', keep: '30' }, { enabled: 'true' }])
-  expect(await write(schedule.name, { every: '2h', keep: '1' })).toEqual([
-    expect.stringContaining('data[keep]: has no'),
-  ])
-  await storeSettings(client, volumes, { rate: '2M' }, {})
+  const shown = showSettings({ client, settings, nodeName: 's1', members: () => members })
+  expect(shown.data).toEqual({ every: '6h', keep: '9', volumeRate: '2M' })
+  expect([settings.schedule, await confirmedKeep(client)]).toEqual([{ everyMs: 6 * 3600_000, keep: 9 }, 9])
+  await write('skein-backup', { every: 'never' })
   await settle()
-  expect(showSettings({ client, settings, nodeName: 's1', members: () => members }).data).toEqual({
-    every: '2h',
-    keep: '30',
-    volumes: 'true',
-    volumeRate: '2M',
-  })
-  expect(await messageOf(write('skein-backup', { kepe: '30' }))).toContain('data[kepe]: unknown key')
-  // As an earlier release stored it.
-  await client.resource(configmaps, 'kube-system').update({ metadata: { name: 'skein-backup' }, data: { kepe: '30' } })
+  expect([settings.schedule, await confirmedKeep(client)]).toEqual([{ keep: 7 }, 7])
+})
+
+test.each([
+  ['kepe', '30'],
+  ['keep', 'thirty'],
+])('%s: %s is refused, and does not let the default remove backups if it is stored already', async (key, value) => {
+  expect(await messageOf(write('skein-backup', { [key]: value }))).toContain(`data[${key}]`)
+  await storeSettings(client, { [key]: value })
   await settle()
-  expect(earlier()).toEqual([{ every: '2h', keep: '1000' }, {}])
-  expect(linesOf(settings.warnings)).toEqual([expect.stringContaining('kepe: unknown key')])
-  await client.resource(configmaps, 'kube-system').delete('skein-backup')
-  await settle()
-  expect(earlier()).toEqual([{ every: '2h', keep: '9' }, {}])
+  expect(await confirmedKeep(client)).toBe(1000)
+  expect(linesOf(settings.warnings)).toEqual([expect.stringContaining(`${key}: `)])
+})
+
+test.each(['skein-snapshots', 'skein-volume-backups'])('the data of %s cannot be written', async (name) => {
+  const refusal = 'the backup settings are in the ConfigMap skein-backup'
+  expect(await messageOf(write(name, { keep: '30' }))).toContain(refusal)
+  await client.resource(configmaps, 'kube-system').create({ metadata: { name }, data: { keep: '30' } })
+  expect(await write(name, { keep: '30' })).toEqual([expect.stringContaining(refusal)])
+  expect(await messageOf(write(name, { keep: '60' }))).toContain(refusal)
+})
+
+test('backups are kept by a value that a node of 0.6.0 has stored, unless skein-backup has one', async () => {
+  const former = { metadata: { name: 'skein-snapshots' }, data: { keep: '30' } }
+  await client.resource(configmaps, 'kube-system').create(former)
+  expect(await confirmedKeep(client)).toBe(30)
+  await storeSettings(client, { keep: '60' })
+  expect(await confirmedKeep(client)).toBe(60)
 })
 
 test('the loss of the last destination is announced, and reported until there is another', async () => {
@@ -223,14 +232,14 @@ test.each([
   ['a new cluster', async () => {}, 'true'],
   ['a cluster with a destination', () => write('skein-backup', { destinations: bucket }), undefined],
   ['a cluster with a directory', () => announceStores(client, 's2', [parseAddress('/usb')]), undefined],
-  ['a cluster that has turned them off', () => storeSettings(client, volumes, {}, { enabled: 'false' }), 'false'],
+  ['a cluster that has turned them off', () => storeSettings(client, { volumes: 'false' }), 'false'],
   ['a cluster that has done so in Git', () => write('skein-backup', { volumes: 'false' }), 'false'],
 ])('volume backups after a destination is added to %s', async (_, prepare, enabled) => {
   await prepare()
   await settle()
   expect((await add('s3://backups/new')).enablesVolumes).toBe(enabled === 'true')
   await settle()
-  expect<unknown>(settings.dataOf(volumes)?.enabled).toBe(enabled)
+  expect<unknown>(settings.dataOf({ name: 'skein-backup' })?.volumes).toBe(enabled)
 })
 
 test('a bucket that expires objects is refused, unless it is in use or has backups', async () => {

@@ -12,7 +12,6 @@ import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import type { BackupSettings } from '../settings/cluster-settings.ts'
-import { earlierObjects } from '../settings/schema.ts'
 import { localVolumes } from '../shared/volume.ts'
 import { revocationsOf, StructureDebounce, structureOf } from './structure.ts'
 
@@ -33,7 +32,7 @@ export interface StructureWatchOptions {
   log: Logger
 }
 
-/** How long a node waits for each earlier member, which may be down or run an earlier release. */
+/** How long a node waits for each earlier member, which may be down. */
 const takeoverMs = 30_000
 
 /**
@@ -83,7 +82,7 @@ export class StructureWatch {
     const { settings, clock, rank, take, hasSnapshot, revoked } = this.#options
     await Promise.all([this.#volumes.synced(), this.#claims.synced()])
     const recorded = this.#recorded
-    if (settings.dataOf(earlierObjects.schedule)?.every?.trim() === 'never') return undefined
+    if (settings.schedule.everyMs === undefined) return undefined
     // A new cluster waits for its first scheduled snapshot.
     if (recorded === undefined && !hasSnapshot()) return undefined
     const structure = this.#structure() + revocationsOf(revoked())

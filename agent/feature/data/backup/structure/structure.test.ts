@@ -1,11 +1,6 @@
 import { expect, test } from 'bun:test'
 import { startLocalApi } from '../../../../../api/local/local-api.ts'
-import {
-  configmaps,
-  namespaces,
-  persistentvolumeclaims,
-  persistentvolumes,
-} from '../../../../../api/schema/generated/resources.ts'
+import { namespaces, persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { systemClock as clock } from '../../../../../mesh/clock/clock.ts'
 import { createKeyring } from '../../../../../mesh/identity/keyring.ts'
 import { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
@@ -14,7 +9,7 @@ import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
 import { claim } from '../../../../../test/lab/script-pod.ts'
 import { volumeFor } from '../../../../worker/volume/local-path/provisioner.ts'
 import { BackupSettings } from '../settings/cluster-settings.ts'
-import { earlierObjects } from '../settings/schema.ts'
+import { storeSettings } from '../settings/stored.ts'
 import { maxDelayMs, quietMs, StructureDebounce, spacingMs } from './structure.ts'
 import { StructureWatch } from './structure-watch.ts'
 
@@ -88,8 +83,6 @@ test('settings, volumes, nodes and revocations are followed by one snapshot each
     await watch.reconciler.stop()
     watch.stop()
   }
-  const setting = ({ name }: { name: string }, data: Record<string, string>) =>
-    client.resource(configmaps, 'kube-system').create({ metadata: { name }, data })
   const volumes = client.resource(persistentvolumes)
   const pvc = await client.resource(persistentvolumeclaims, 'kube-system').create(claim('data'))
   const volume = (node: string) => volumeFor(pvc, node, '/data', 'Delete')
@@ -97,7 +90,7 @@ test('settings, volumes, nodes and revocations are followed by one snapshot each
 
   expect(await snapshotsAfter(() => cluster.nodes.push('s2'))).toBe(0)
   expect(await snapshotsAfter(() => Object.assign(cluster, { hasSnapshot: true }))).toBe(1)
-  expect(await snapshotsAfter(() => setting(earlierObjects.volumes, { enabled: 'true' }))).toBe(1)
+  expect(await snapshotsAfter(() => storeSettings(client, { volumes: 'true' }))).toBe(1)
   expect(await snapshotsAfter(() => volumes.create(volume('s1')))).toBe(1)
   expect(await snapshotsAfter(() => volumes.patch(name, { metadata: { labels: { a: 'b' } } }, { type: 'merge' }))).toBe(
     0,
@@ -110,14 +103,14 @@ test('settings, volumes, nodes and revocations are followed by one snapshot each
   expect(await snapshotsAfter(move)).toBe(1)
   const { structure } = settings.state
   expect(await snapshotsAfter(() => cluster.revoked.push('ann'))).toBe(1)
-  // A node of 0.5.0 would take snapshots forever if this digest differed from its own.
+  // A node of 0.6.0 would take snapshots forever if this digest differed from its own.
   expect(settings.state.structure).toBe(structure)
   expect(await snapshotsAfter(() => cluster.revoked.pop())).toBe(1)
   await stop()
   cluster.nodes.pop()
   watch = start()
   expect(await snapshotsAfter(() => {})).toBe(1)
-  expect(await snapshotsAfter(() => setting(earlierObjects.schedule, { every: 'never' }))).toBe(0)
+  expect(await snapshotsAfter(() => storeSettings(client, { every: 'never' }))).toBe(0)
   await stop()
   settings.stop()
   await localApi.stop()

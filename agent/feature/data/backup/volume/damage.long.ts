@@ -5,7 +5,7 @@ import { linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { basename, join } from 'node:path'
 import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../../test/lab/until.ts'
-import { scheduleObject } from '../scheduled/settings.ts'
+import { backupObject } from '../settings/schema.ts'
 import { forgetCall, listBackupsCall, restoreCall, verifyCall, volumeScheduleCall } from './model/rpc.ts'
 import { backupLab } from './test/backup-lab.ts'
 
@@ -63,9 +63,9 @@ test('a backup that cannot be healed is marked, gives its intact files, and ages
   const { id } = backups[1]!
   expect((await restore({ id })).problem).toContain('add --partial')
   expect(await restore({ id, isPartial: true })).toMatchObject({ files: ['later'], leftOut: { paths: both } })
-  await lab.client.resource(configmaps, 'kube-system').create({ metadata: scheduleObject, data: { keep: '1' } })
+  await lab.client.resource(configmaps, 'kube-system').create({ metadata: backupObject, data: { keep: '1' } })
   for (let round = 0; round < 3; round++) await lab.backUp(claim)
-  await lab.client.resource(configmaps, 'kube-system').delete(scheduleObject.name)
+  await lab.client.resource(configmaps, 'kube-system').delete(backupObject.name)
   const { damage, incomplete } = await verify()
   expect([damage, incomplete]).toEqual([undefined, 0])
 })

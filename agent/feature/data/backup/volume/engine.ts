@@ -1,7 +1,6 @@
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import type { Address } from '../destination/address.ts'
-import { parseSchedule } from '../scheduled/settings.ts'
-import { confirmedSchedule } from '../settings/stored.ts'
+import { confirmedKeep } from '../settings/stored.ts'
 import { Backups } from './backups.ts'
 import type { BackupContext, EngineParts } from './context.ts'
 import { type Disk, LocalDisk } from './disk/disk.ts'
@@ -30,7 +29,7 @@ export async function openEngine(context: BackupContext): Promise<Engine> {
   const { snapshots, client } = context
   const program = await openWorkspace(context)
   const passwords = new Passwords(context.liveKeyring)
-  const readKeep = async () => parseSchedule(await confirmedSchedule(client)).keep
+  const readKeep = () => confirmedKeep(client)
   const restic = new Restic({
     ...context,
     program,

@@ -13,7 +13,7 @@ import { ownVolumes } from './rounds.ts'
 export const progressOf = (engine: Engine | undefined): Progress[] =>
   [engine?.backups, engine?.restores].flatMap((part) => part?.jobs.progress ?? [])
 
-/** @param sinceMs when the settings were created */
+/** @param sinceMs when volume backups were turned on */
 export function warningsOf(context: BackupContext, engine: Engine | undefined, sinceMs: number): Warning[] {
   const { enabled } = context.settings()
   const failures = (engine ? [...ownVolumes(context), ...edgeVolumes(context)] : []).flatMap((volume) => {

@@ -3,7 +3,7 @@
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { SettingsData } from '../../../../framework/settings.ts'
-import { earlierObjects } from '../settings/schema.ts'
+import { volumeSettingsOf } from '../settings/schema.ts'
 import { storeSettings } from '../settings/stored.ts'
 import type { LocalVolume } from '../shared/volume.ts'
 import type { BackupContext } from './context.ts'
@@ -17,22 +17,14 @@ import { nodeFacts } from './node-facts.ts'
 import { backUpStream, tenantBackUpStream } from './peer-rpc.ts'
 import { firstWorking, lacksKeys, noDestination } from './store/stores.ts'
 
-export async function changeSettings(
-  engine: Engine,
-  stored: SettingsData | undefined,
-  changes: SettingsData,
-): Promise<VolumeSchedule> {
-  const data = { ...stored, ...changes }
-  const {
-    values,
-    problems: [invalid],
-  } = settingsSchema.inspect(data)
+export async function changeSettings(engine: Engine, changes: SettingsData): Promise<VolumeSchedule> {
+  const [invalid] = settingsSchema.inspect(changes).problems
   if (invalid) throw new AdminRefusal(`volume ${invalid.key}: ${invalid.message}`)
   if (changes.enabled === 'true' && (await engine.stores.all()).size === 0) {
-    throw new AdminRefusal(`${noDestination}; if a node has one, upgrade that node`)
+    throw new AdminRefusal(noDestination)
   }
-  await storeSettings(engine.context.client, earlierObjects.volumes, changes, data)
-  return { ...values, problems: changes.enabled === 'true' ? (await askHolders(engine)).problems : [] }
+  const data = await storeSettings(engine.context.client, { volumes: changes.enabled, volumeRate: changes.rate })
+  return { ...volumeSettingsOf(data), problems: changes.enabled === 'true' ? (await askHolders(engine)).problems : [] }
 }
 
 export async function* backUp(

@@ -11,8 +11,8 @@ import type { Started } from '../../../../framework/feature.ts'
 import { createInformerOnUse } from '../../../../framework/lifecycle/informer-on-use.ts'
 import type { Peer, Peers } from '../../../../framework/peer-rpc.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
-import type { SettingsData } from '../../../../framework/settings.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import { backupObject, volumeSettingsOf } from '../settings/schema.ts'
 import { type LocalVolume, localVolumes } from '../shared/volume.ts'
 import { CheckRound } from './check-round.ts'
 import type { BackupContext } from './context.ts'
@@ -34,7 +34,6 @@ import {
   verifyCall,
   volumeScheduleCall,
 } from './model/rpc.ts'
-import { settingsObject, settingsSchema } from './model/settings.ts'
 import { volumeBackupFailed } from './model/warnings.ts'
 import { metricsOf, progressOf, warningsOf } from './observation.ts'
 import { backUpStream, restoreJob, tenantBackUpStream } from './peer-rpc.ts'
@@ -55,7 +54,7 @@ interface Needs extends DiskNeeds, Pick<BackupContext, 'liveKeyring' | 'snapshot
 export async function start(node: Needs): Promise<Started> {
   const log = node.log.child('volume-backups')
   const client = node.localApi.client('system:skein:volume-backups')
-  const { namespace, name } = settingsObject
+  const { namespace, name } = backupObject
   const { registry } = node.localApi
   const stored = createInformerOnUse(registry, client, configmaps, { namespace, name, log })
   const claims = createInformerOnUse(registry, client, persistentvolumeclaims, { log })
@@ -75,7 +74,7 @@ export async function start(node: Needs): Promise<Started> {
     client,
     events,
     records,
-    settings: () => settingsSchema.inspect(stored.list()[0]?.data).values,
+    settings: () => volumeSettingsOf(stored.list()[0]?.data),
     volumes: () =>
       (cached ??= localVolumes(
         volumes.list(),
@@ -105,6 +104,14 @@ export async function start(node: Needs): Promise<Started> {
     for (const reconciler of reconcilers) reconciler.wake()
   }
   for (const informer of informers) informer.addHandler({ added: wake, updated: wake, deleted: wake })
+  // The ConfigMap does not record when a key has changed, so after a restart only its creation is known.
+  let changedMs = 0
+  const enabledMs = (): number => changedMs || Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0
+  stored.addHandler({
+    updated(before, after) {
+      if (before.data?.volumes !== after.data?.volumes) changedMs = context.clock.nowMs()
+    },
+  })
   void node.replicatedData.started.then(() => {
     if (stopping.signal.aborted) return
     byDefault = watchDefaultSelection(client, context.clock, log, wake)
@@ -130,12 +137,12 @@ export async function start(node: Needs): Promise<Started> {
       await Promise.all([engine.loaded?.backups.jobs.stopped(), engine.loaded?.restores.jobs.stopped()])
     },
     warnings: () => [
-      ...warningsOf(context, engine.loaded, Date.parse(stored.list()[0]?.metadata?.creationTimestamp ?? '') || 0),
+      ...warningsOf(context, engine.loaded, enabledMs()),
       ...[...checks.failures].map(([claim, reason]) => volumeBackupFailed(claim, reason)),
     ],
     risks: () => volumeRisks(context.volumes(), context.settings().enabled),
     metrics: () => metricsOf(context, engine.loaded),
-    admin: adminHandlers(context, engine, () => stored.list()[0]?.data),
+    admin: adminHandlers(context, engine),
   }
 }
 
@@ -190,16 +197,12 @@ function servePeers(context: BackupContext, engine: LazyEngine): void {
   })
 }
 
-function adminHandlers(
-  context: BackupContext,
-  { open }: LazyEngine,
-  stored: () => SettingsData | undefined,
-): AdminHandler[] {
+function adminHandlers(context: BackupContext, { open }: LazyEngine): AdminHandler[] {
   return [
     handle(volumeScheduleCall, async (changes) =>
       Object.keys(changes).length === 0
         ? { ...context.settings(), problems: [] }
-        : (await requests()).changeSettings(await open(), stored(), changes),
+        : (await requests()).changeSettings(await open(), changes),
     ),
     handle(listBackupsCall, async ({ claim, namespace }) =>
       namespace === undefined

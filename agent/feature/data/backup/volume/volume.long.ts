@@ -16,7 +16,7 @@ import {
 import { basename, join } from 'node:path'
 import { configmaps, nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { inventoryOf } from '../../volumes/decision/inventory.ts'
-import { scheduleObject } from '../scheduled/settings.ts'
+import { backupObject } from '../settings/schema.ts'
 import {
   backUpCall,
   forgetCall,
@@ -88,7 +88,7 @@ test('a restore as of a time creates a new PVC, with owners, modes and links', a
 })
 
 test('a failed freeze marks the backup, and retention then keeps the last consistent one', async () => {
-  await lab.client.resource(configmaps, 'kube-system').create({ metadata: scheduleObject, data: { keep: '1' } })
+  await lab.client.resource(configmaps, 'kube-system').create({ metadata: backupObject, data: { keep: '1' } })
   useBy(join(lab.root, 'gone/cgroup.freeze'), {})
   const { problem, backup } = await backUp()
   expect([problem, backup?.consistency]).toEqual([undefined, 'inconsistent'])

@@ -42,7 +42,6 @@ const rewordings: Record<string, [current: string, legacy: string]> = {
   'snapshot-failed': ['cannot take a backup', 'cannot take a snapshot'],
   'snapshot-fetch-failed': ['cannot fetch a backup', 'cannot fetch a snapshot'],
   'snapshot-overdue': ['no backup was taken', 'no snapshot was taken'],
-  'snapshot-schedule-invalid': ['is invalid, so backups', 'makes no sense, so snapshots'],
   'snapshot-upload-failed': ['backups cannot be copied to', 'snapshots do not get to'],
   'status-unavailable': ['cannot report its status', 'cannot tell its status'],
   'too-many-warnings': ['more warnings are active on this node', 'more things are wrong with this node'],

@@ -16,7 +16,7 @@ export interface Coverage {
   /** Such a node may return with its volumes, so they are not lost. */
   isAwaited?(node: string): boolean
   enabled?: boolean
-  /** When the settings were created. */
+  /** When volume backups were turned on. A volume's first backup is not expected earlier. */
   sinceMs: number
   /** The interval of scheduled snapshots. Undefined until it is known. */
   everyMs?: number | 'never'
@@ -52,7 +52,7 @@ export function coverageWarnings({
     if (everyMs === undefined) return isForgotten(volume)
     // Without snapshots there are no scheduled backups, so manual ones are expected daily.
     const expectedMs = everyMs === 'never' ? 24 * hourMs : everyMs
-    const ageMs = nowMs - Math.max(volume.lastBackupMs ?? volume.createdMs, sinceMs)
+    const ageMs = nowMs - (volume.lastBackupMs ?? Math.max(volume.createdMs, sinceMs))
     return ageMs > expectedMs + Math.max(hourMs, expectedMs / 2)
   }
   const hasCopy = ({ node, replicated }: LocalVolume) =>

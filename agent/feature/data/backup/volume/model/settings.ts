@@ -1,15 +1,11 @@
 import { persistentvolumeclaims, pods } from '../../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../../api/schema/quantity.ts'
-import { SettingsSchema, settingsNamespace } from '../../../../../framework/settings.ts'
+import { SettingsSchema } from '../../../../../framework/settings.ts'
 import { type MetadataRule, metadataSettings } from '../../../../../framework/settings-checks.ts'
 import type { Declaration } from '../../../../../framework/state/declaration.ts'
-import { configMapSettings } from '../../../../../framework/state/objects.ts'
 import { backupAnnotation } from '../../shared/volume.ts'
 import { podAnnotations, podPolicy } from './pod-policy.ts'
-
-/** Separate from the snapshots' schedule, because earlier releases treat an unknown key there as an invalid schedule. */
-export const settingsObject = { namespace: settingsNamespace, name: 'skein-volume-backups' }
 
 export interface VolumeSettings {
   /** Undefined until an administrator has decided. */
@@ -45,16 +41,6 @@ const podRule =
   }
 
 export const state = (): Declaration[] => [
-  configMapSettings(settingsObject.name, settingsSchema, {
-    exportedData: () => undefined,
-    about:
-      'The settings of [volume backups](../tasks/backup.md#back-up-volumes). `skein backup schedule` writes this object.',
-    keys: {
-      enabled:
-        '`true` backs up volumes with each cluster backup. `false` also turns off the warning about volumes without a backup. The first `skein backup add-destination` sets `true`. Without a value, only the replicated volumes of [protected namespaces](../tasks/protect.md) are backed up.',
-      rate: "The limit of each node's uploads in bytes per second, from `20k`, or `none`.",
-    },
-  }),
   metadataSettings([persistentvolumeclaims], 'annotations', {
     [backupAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),
   }),
