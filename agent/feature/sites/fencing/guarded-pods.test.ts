@@ -124,15 +124,14 @@ test.each([
 })
 
 test.each([
-  ['san', true, { isOrdinal: false, hasExternalVolumes: true }],
-  ['san', false, undefined],
-  [volumeDriver, true, undefined],
-])('the guard of a pod with a volume of the driver %s, with the safeguards: %p', (driver, hasSafeguards, expected) => {
+  ['san', { isOrdinal: false, hasExternalVolumes: true }],
+  [volumeDriver, undefined],
+])('the guard of a pod with a volume of the driver %s', (driver, expected) => {
   const persistentvolumeclaims = { spec: { volumeName: 'pv' } }
   const view = viewOf({ namespaces, persistentvolumeclaims, persistentvolumes: { spec: { csi: { driver } } } })
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'db', uid: 'owner', controller: true }]
   const spec = { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }
-  expect<unknown>(
-    guardedPod({ metadata: { ownerReferences }, spec }, '', 'shop', view, undefined, hasSafeguards),
-  ).toEqual(expected && expect.objectContaining(expected))
+  expect<unknown>(guardedPod({ metadata: { ownerReferences }, spec }, '', 'shop', view)).toEqual(
+    expected && expect.objectContaining(expected),
+  )
 })

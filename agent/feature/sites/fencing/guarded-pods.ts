@@ -6,7 +6,6 @@ import { controllerOf, keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../.
 import { claimNamesOf } from '../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../control/object/replicated-volume.ts'
 import { isLocalPath } from '../../../control/object/volume-match.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
 import type { OwnSiteLog } from '../../../framework/state/site-logs.ts'
 import { servedVolumeOf } from '../../../worker/model/static-pod.ts'
 import { externalVolumesOf } from './external/volumes.ts'
@@ -74,7 +73,6 @@ export function guardedPod(
   site: string,
   view: View,
   records?: OwnSiteLog['records'],
-  guardsExternal = hasSafeguards(view),
 ): GuardedPod | undefined {
   const served = servedVolumeOf(pod)
   if (served) {
@@ -91,6 +89,6 @@ export function guardedPod(
   const cronJob = job && view.list(cronjobs, namespace).find((one) => uidOf(one) === job.cronUid)
   const reasons = guardReasons(pod, storageIn(view, pod), cronJob as CronJob | undefined)
   const identity = { uid: uidOf(pod), name: keyOf(pod), freezer }
-  if (!guardsExternal || externalVolumesOf(pod, view).length === 0) return reasons && { ...identity, ...reasons }
+  if (externalVolumesOf(pod, view).length === 0) return reasons && { ...identity, ...reasons }
   return { ...identity, isOrdinal: false, volumes: [], ...reasons, hasExternalVolumes: true }
 }

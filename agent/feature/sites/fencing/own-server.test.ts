@@ -60,6 +60,7 @@ async function scene() {
     isBound: () => true,
     hosts: () => ({}),
     ownAddresses: () => undefined,
+    grants: () => ({}),
   }
   const server = new OwnServer(options)
   const ensure = spyOn(server.launcher, 'ensure').mockReturnValue()

@@ -12,7 +12,7 @@ interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer
   isBound(pod: GuardedPod): boolean
   hosts(): Hosts | undefined
   ownAddresses(): Hosts | undefined
-  grants?: GuardedServer['grants']
+  grants: GuardedServer['grants']
   log: Logger
 }
 
@@ -65,7 +65,7 @@ export class OwnServer implements GuardedServer {
 
   /** Whether a working guard has taken the pod over, and lets it run. */
   isRunnable({ freezer, hasExternalVolumes }: GuardedPod): boolean {
-    // The order may be from a time without the safeguards.
+    // The order may have the pod without this mark, as when the previous agent did not guard external volumes.
     if (hasExternalVolumes && !this.guarded.some(isExternal)) return false
     const { report } = this.#options.files
     const isGuarded = this.guarded.some((pod) => pod.freezer === freezer) && report?.guarded.includes(freezer) === true

@@ -2,7 +2,6 @@ import { expect, mock, spyOn, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { bindingLabels } from '../../../../api/object/site.ts'
 import { inFakeTime } from '../../../../mesh/branch/test/fake-time.ts'
 import { sleep } from '../../../../mesh/branch/test/sleep.ts'
 import { silentLogger } from '../../../../mesh/logger/logger.ts'
@@ -28,7 +27,7 @@ test('a takeover ends the wait for booting neighbours, but a takeover before the
     const endBootWait = mock()
     const { runnables } = await start({
       neighbours: { endBootWait },
-      cluster: { levels: { has: () => false }, membership: {} },
+      cluster: { membership: {} },
       options: { worker: { cgroupRoot: '/lab' } },
       assignment: { nodeName: 'a' },
       directory: { worker: '/nonexistent' },
@@ -66,7 +65,7 @@ async function startOn(records: object, banned: object[] = []) {
   const neighbours = { status: [], silenceOf: (): unknown => undefined }
   const started = await start({
     neighbours,
-    cluster: { levels: { has: () => false }, membership: { nodeNamed: (name: string) => members.has(name) } },
+    cluster: { membership: { nodeNamed: (name: string) => members.has(name) } },
     options: { worker: { cgroupRoot: '/lab' } },
     assignment: { nodeName: 'a' },
     localApi: { registry: { view: () => ({ get, list: () => [] }), refresh } },
@@ -75,7 +74,7 @@ async function startOn(records: object, banned: object[] = []) {
     log: silentLogger,
   } as never)
   cleanUp.defer(await startRunnables(started.runnables!, undefined, started.stop))
-  return Object.assign(cleanUp, { started, neighbours, siteLogs, podGates, objects, members, refresh })
+  return Object.assign(cleanUp, { started, files, neighbours, siteLogs, podGates, objects, members, refresh })
 }
 
 const fenced = { 'guards/b': { hosts: { a: '192.168.7.2' } }, 'fences/b': { isComplete: true } }
@@ -111,10 +110,11 @@ test.each<string>(['pod', 'volume', 'member', 'newer Node'])(
         uptimeMs: () => 0,
         pods: () => [],
         hosts: () => fenced['guards/b'].hosts,
+        grants: () => ({}),
         instruct() {},
       }
       await confirm(successor as never, { own, client })
-      expect(new Fencer('a').changes(own, silence, 0)).toMatchObject([
+      expect(new Fencer('a').changes(own, silence, 0, { silenceOf: silence })).toMatchObject([
         { key: 'fences/b', value: { isComplete: false } },
       ])
     }),
@@ -145,6 +145,12 @@ test('a fence that keeps failing is a warning, unless the site log has no leader
     const { started, siteLogs } = node
     node.members.add('b')
     node.neighbours.silenceOf = silence
+    node.files.writeReport({
+      atMs: node.files.nowMs(),
+      guarded: [],
+      frozen: [],
+      contacts: { sinceMs: 0, grantedMs: {}, answeredMs: {} },
+    } as never)
     const apply = spyOn(siteLogs.records, 'apply').mockReturnValue(new StoreError('TooLarge', 'the log is full'))
     const after = (ms: number) => sleep(ms).then(async () => (await started.warnings!()).map(({ text }) => text))
     siteLogs.hasQuorum = false
@@ -191,28 +197,3 @@ test.each([0, 300, 700, 1400])('a guard that hangs after %d ms is replaced as so
     expect(replacedMs - hangMs).toBeLessThanOrEqual(guardHangsAfterMs + challengeEveryMs)
   }),
 )
-
-test('without the safeguards, a pod with a CSI volume waits only until its server has withdrawn the promise of a reset', () =>
-  inFakeTime(1, async () => {
-    await using node = await startOn({
-      'guards/a': { hosts: {}, waitMs: 25_001, resetsHost: true },
-      'fences/a': { isComplete: true },
-    })
-    const { siteLogs, podGates, objects } = node
-    siteLogs.hasQuorum = false
-    objects.set('namespaces/retail', { metadata: { labels: bindingLabels('shop') } })
-    objects.set('persistentvolumeclaims/data', { spec: { volumeName: 'lun' } })
-    objects.set('persistentvolumes/lun', { spec: { csi: { driver: 'san', volumeHandle: 'lun' } } })
-    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'db', uid: 'owner', controller: true }]
-    const pod = {
-      metadata: { namespace: 'retail', name: 'db', uid: 'first', ownerReferences },
-      spec: { containers: [], volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
-    }
-    const local = { ...pod.metadata, pod, isRunning: false }
-    podGates.worker = { localPods: () => [local], freezerOf: () => '', kill: mock(), wakeHeld: mock() }
-    await sleep(10_000)
-    expect(podGates.hold(pod, false)?.reason).toBe('WaitingForSite')
-    siteLogs.hasQuorum = true
-    await sleep(10_000)
-    expect([podGates.hold(pod, false), siteLogs.records.get('guards/a')?.value]).toEqual([undefined, { hosts: {} }])
-  }))

@@ -9,7 +9,6 @@ import { splitKey, uidOf } from '../../../control/object/meta.ts'
 import type { Started } from '../../../framework/feature.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
 import { StoreError } from '../../../framework/state/site-logs.ts'
 import { SiteStepFailure } from '../../../framework/state/site-step-failure.ts'
 import type { NeighbourMonitor } from '../failover/index.ts'
@@ -23,22 +22,13 @@ import { type Machine, type MachineNeeds, thisMachine } from './machine.ts'
 import { OwnServer } from './own-server.ts'
 import { confirm, needsConfirmation } from './protocol/confirmation.ts'
 import type { Hosts } from './protocol/lease.ts'
-import { fenceWaitsOf } from './protocol/mode.ts'
-import {
-  type FencingLog,
-  type GuardedPod,
-  hasOpenFence,
-  isReplaced,
-  promisesReset,
-  recordKeysOf,
-} from './protocol/records.ts'
+import { type FencingLog, type GuardedPod, hasOpenFence, isReplaced } from './protocol/records.ts'
 import { isBound } from './protocol/view.ts'
 import { fenceReporter } from './reporter.ts'
 import { type FencingStatus, type GuardHealth, warningsOf } from './status.ts'
 import type { HungAgent } from './supervision.ts'
 
 interface Needs extends MachineNeeds, PathNeeds, CleanerNeeds {
-  cluster: PathNeeds['cluster'] & CleanerNeeds['cluster']
   neighbours: NeighbourMonitor
 }
 
@@ -69,10 +59,10 @@ export async function start(
     const other = view.get(nodes, '', name)?.object
     return other !== undefined && siteOf(other) === site() && !isEdgeNode(other)
   }
-  const asGuarded = (pod: Pod | undefined, guardsExternal?: true): GuardedPod | undefined => {
+  const asGuarded = (pod: Pod | undefined): GuardedPod | undefined => {
     const isLive = pod !== undefined && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
     return isLive && podGates.worker
-      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records, guardsExternal)
+      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
       : undefined
   }
   const addresses = (): Hosts =>
@@ -86,9 +76,7 @@ export async function start(
     ...machine,
     name: nodeName,
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
-    // A pod without records is guarded only for its external volumes.
-    isBound: (pod) =>
-      isBound(view, splitKey(pod.name).namespace, site()) && (recordKeysOf(pod).length > 0 || hasSafeguards(view)),
+    isBound: (pod) => isBound(view, splitKey(pod.name).namespace, site()),
     ownAddresses: () => onLink.ownAddresses,
     hosts: () => onLink.of(addresses()),
     grants: paths.grants,
@@ -98,10 +86,9 @@ export async function start(
   const confirmer = new Reconciler({
     async reconcile() {
       const current = fencingLog()
-      const isReliedOn = current !== undefined && fenceWaitsOf(current.own.records) !== undefined
       const isLearner = current?.own.status.voters.includes(nodeName) === false
       const hosts = { ...server.order?.hosts, ...addresses() }
-      server.setPeers(siteLogs.of(site()) && paths.peersOf(hosts, isReliedOn, isLearner))
+      server.setPeers(siteLogs.of(site()) && paths.peersOf(hosts, isLearner))
       if (current) {
         if (needsConfirmation(server, current)) await confirm(server, current)
         else if (current.own.status.leader) server.noteIdle()
@@ -149,7 +136,7 @@ export async function start(
   const reporter = new Reconciler({
     async reconcile() {
       const current = fencingLog()
-      const hasChanged = current && (await report(current, neighbours, grantEvidence(files, paths.hasLevel)))
+      const hasChanged = current && (await report(current, neighbours, grantEvidence(files)))
       reportFailure.note(undefined)
       if (!current) return undefined
       if (hasChanged) return 0
@@ -172,8 +159,7 @@ export async function start(
 
   const gate: FencingGate = new FencingGate(wake, (object) => {
     if (server.isBanned(uidOf(object))) return 'banned'
-    // The others rely on the promise until it is withdrawn, also if the safeguards were just turned off.
-    const pod = siteLogs.of(site()) && asGuarded(object, siteLogs.own && promisesReset(nodeName, siteLogs.own.records))
+    const pod = siteLogs.of(site()) && asGuarded(object)
     return (
       pod && {
         hasFreezer: freezer.hasFreezer(pod.freezer),

@@ -33,7 +33,7 @@ export class Supervision {
 
   constructor(files: GuardFiles, cgroupRoot: string, log: Logger) {
     const isOwner = ownsMachine(cgroupRoot)
-    // Release 0.4.0 also armed the watchdog from a container, and the next guard must take that over.
+    // An earlier release also armed the watchdog from a container. Each later guard of that boot must keep feeding it.
     this.deviceRoot = isOwner || files.report?.hasWatchdog ? '/' : undefined
     const kill = files.takeKill()
     if (kill) {

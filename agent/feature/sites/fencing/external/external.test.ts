@@ -25,7 +25,6 @@ const defaults = {
   site: 'shop',
   ready: 'Unknown',
   verdict: 'dead',
-  safeguards: 'true',
   createdMs: 0,
   taints: [] as object[],
   /** The spec of the pod's second PV. */
@@ -34,7 +33,7 @@ const defaults = {
 
 /** The pod `retail/db` on the node `a`, which was fenced at second 10. */
 function cluster(changes: Partial<typeof defaults>) {
-  const { kind, mode, attachRequired, site, ready, verdict, safeguards, createdMs, taints, other } = {
+  const { kind, mode, attachRequired, site, ready, verdict, createdMs, taints, other } = {
     ...defaults,
     ...changes,
   }
@@ -60,7 +59,6 @@ function cluster(changes: Partial<typeof defaults>) {
   } as Node
   const objects: Record<string, Record<string, object>> = {
     nodes: { a: node },
-    configmaps: { 'skein-safeguards': { data: { enabled: safeguards } } },
     pods: { db: pod },
     namespaces: { retail: { metadata: { labels: bindingLabels(site) } } },
     csidrivers: { san: { spec: { attachRequired } } },
@@ -92,20 +90,14 @@ test.each<[Partial<typeof defaults>, number]>([
   expect(externalVolumesOf(pod, view)).toHaveLength(count)
 })
 
-test.each([
-  ['ReplicaSet', 'true', true, true],
-  ['ReplicaSet', 'false', false, undefined],
-  ['StatefulSet', 'false', true, undefined],
-])('the pod of a %s with the safeguards %s is guarded: %p, with a reset: %p', (kind, safeguards, ...expected) => {
-  const { pod, view } = cluster({ kind, safeguards })
-  const guarded = guardedPod(pod, '', 'shop', view)
-  expect<unknown>([guarded !== undefined, guarded?.hasExternalVolumes]).toEqual(expected)
+test.each(['ReplicaSet', 'StatefulSet'])('the pod of a %s is guarded with a reset', (kind) => {
+  const { pod, view } = cluster({ kind })
+  expect(guardedPod(pod, '', 'shop', view)?.hasExternalVolumes).toBe(true)
 })
 
 test.each<[Partial<typeof defaults>, string[] | undefined, number]>([
   [{}, ['unknown'], 1],
   [{ site: 'other' }, undefined, 0],
-  [{ safeguards: 'false' }, undefined, 0],
   [{ ready: 'True' }, undefined, 1],
   [{ createdMs: 11_000 }, ['unknown'], 0],
   [replicated, ['unknown'], 0],
@@ -122,7 +114,6 @@ const command =
 test.each<[Partial<typeof defaults>, string[]]>([
   [{}, [`wait two minutes for the failover, or ${command}`]],
   [{ site: 'other' }, [command]],
-  [{ safeguards: 'false' }, [command]],
   [{ verdict: 'cut-off' }, []],
   [{ ready: 'True' }, []],
   [{ taints }, []],
@@ -184,7 +175,7 @@ test.each<[string, object, Partial<GuardedServer>, object, number[]]>([
   ['the guard has taken a pod over', plain, {}, promised, [1, 1]],
   ['the guard has no watchdog', promised, { resetsHost: false }, plain, [1, 1]],
   ['the pod is frozen', promised, { grants: () => ({ isPathProven: true, waitMs: undefined }) }, promised, [1]],
-  ['the safeguards are turned off', promised, { pods: () => [unflagged] }, plain, [1, 1]],
+  ['the volume is no longer external', promised, { pods: () => [unflagged] }, plain, [1, 1]],
   ['the pod has ended', promised, { pods: () => [] }, plain, [1, 0]],
   ['the pod has ended, and a promise may be under way', plain, { pods: () => [] }, plain, [1, 0]],
 ])('the promise and the number of pods in each order when %s', async (_, before, state, after, counts) => {

@@ -8,8 +8,8 @@ import { isFinished } from '../../../../control/object/pod.ts'
 import type { OwnSiteLog } from '../../../../framework/state/site-logs.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { type GuardRecord, guardPrefix } from '../protocol/records.ts'
-import type { View } from '../protocol/view.ts'
-import { externalVolumesOf, releasesVolumes } from './volumes.ts'
+import { isBound, type View } from '../protocol/view.ts'
+import { externalVolumesOf } from './volumes.ts'
 import { csiVolumesHeld, outOfServiceTaint, stillOutOfService } from './warnings.ts'
 
 export function heldVolumeWarnings(view: View, own: OwnSiteLog | undefined): Warning[] {
@@ -28,7 +28,7 @@ export function heldVolumeWarnings(view: View, own: OwnSiteLog | undefined): War
       .map(({ spec }) => `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`)
     const isAutomatic =
       own?.records.get<GuardRecord>(guardPrefix + name)?.value.resetsHost === true &&
-      held.every((pod) => releasesVolumes(view, namespaceOf(pod), own.status.site))
+      held.every((pod) => isBound(view, namespaceOf(pod), own.status.site))
     return csiVolumesHeld(name, [...new Set(pvcs)].sort(), isAutomatic)
   })
 }

@@ -12,8 +12,8 @@ import { type Fence, fenceMarkOf, fencePrefix } from '../../../../control/object
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import { type FencingLog, promisesReset } from '../protocol/records.ts'
-import type { View } from '../protocol/view.ts'
-import { boundVolumesOf, externalVolumesOf, releasesVolumes } from './volumes.ts'
+import { isBound, type View } from '../protocol/view.ts'
+import { boundVolumesOf, externalVolumesOf } from './volumes.ts'
 
 export interface Release {
   /** The Node without the released volumes in `volumesInUse`. Undefined if it lists none of them. */
@@ -26,7 +26,7 @@ export function planRelease(node: Node, site: string, view: View): Release {
   const stranded = (view.list(pods) as Pod[]).filter(
     (pod) =>
       pod.spec?.nodeName === nameOf(node) &&
-      releasesVolumes(view, namespaceOf(pod), site) &&
+      isBound(view, namespaceOf(pod), site) &&
       // A younger pod is tied to the node, and so would its replacement be.
       creationTimeMs(pod) <= (fenceMarkOf(node)?.atMs ?? 0) &&
       externalVolumesOf(pod, view).length > 0 &&
@@ -38,7 +38,7 @@ export function planRelease(node: Node, site: string, view: View): Release {
   // A worker that reports its status also reports its volumes.
   const inUse = (readiness(node) === 'Unknown' && node.status?.volumesInUse) || []
   const released = ((inUse.length > 0 ? view.list(persistentvolumes) : []) as PersistentVolume[]).flatMap(({ spec }) =>
-    spec?.csi && releasesVolumes(view, spec.claimRef?.namespace ?? '', site) ? uniqueVolumeName(spec.csi) : [],
+    spec?.csi && isBound(view, spec.claimRef?.namespace ?? '', site) ? uniqueVolumeName(spec.csi) : [],
   )
   const volumesInUse = inUse.filter((name) => !released.includes(name))
   const changed = { ...node, status: { ...node.status, volumesInUse } }

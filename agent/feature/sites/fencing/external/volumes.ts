@@ -6,12 +6,7 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../../.
 import type { CSIDriver } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { controllerOf, namespaceOf } from '../../../../control/object/meta.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
-import { hasSafeguards } from '../../../../framework/settings.ts'
-import { isBound, type View } from '../protocol/view.ts'
-
-/** Whether the site releases the namespace's external volumes. Elsewhere, their pods may start without a guard. */
-export const releasesVolumes = (view: View, namespace: string, site: string): boolean =>
-  hasSafeguards(view) && isBound(view, namespace, site)
+import type { View } from '../protocol/view.ts'
 
 /** Without ephemeral volumes, of which a successor gets new ones. */
 export function boundVolumesOf(pod: Pod, view: View): PersistentVolume[] {

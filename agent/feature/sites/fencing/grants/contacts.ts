@@ -26,14 +26,13 @@ export function hearsGuardOf(files: GuardFiles, node: string): boolean {
 }
 
 /** Undefined if the guard grants nothing. The periods are by `performance.now()`. */
-export function grantEvidence(files: GuardFiles, hasLevel: boolean): GrantEvidence | undefined {
+export function grantEvidence(files: GuardFiles): GrantEvidence | undefined {
   const { order, report } = files
   const contacts = report?.contacts
   if (!order?.peers && !contacts) return undefined
   // In this order, a pause between the two readings only makes a silence end earlier.
   const offsetMs = performance.now() - files.nowMs()
   return {
-    hasLevel,
     quietMs: contacts?.quietMs && contacts.quietMs + offsetMs,
     silenceOf: (node) =>
       contacts && { fromMs: (contacts.grantedMs[node] ?? contacts.sinceMs) + offsetMs, toMs: report.atMs + offsetMs },

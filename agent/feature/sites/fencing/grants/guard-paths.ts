@@ -1,8 +1,6 @@
 import { acceptedKeySets, deriveKey } from '../../../../../mesh/identity/keys/key-sets.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
-import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { routerArbiter } from '../../../../../mesh/pair/arbiter.ts'
-import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { challengeEveryMs, grantedLeaseMs } from '../../../../control/object/failover-timing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { AllowRule } from '../../../../network/host-firewall/chain.ts'
@@ -18,7 +16,6 @@ import { guardUnreachable } from './warnings.ts'
 
 export interface PathNeeds {
   assignment: { nodeName: string }
-  cluster: { levels: Pick<LevelGate, 'has'> }
   liveKeyring: Pick<LiveKeyring, 'current'>
   neighbours: Pick<NeighbourMonitor, 'status' | 'suspect'>
 }
@@ -45,18 +42,10 @@ export class GuardPaths {
     private readonly files: GuardFiles,
   ) {}
 
-  get hasLevel(): boolean {
-    return this.node.cluster.levels.has(guardGrantsLevel)
-  }
-
-  /**
-   * @param isReliedOn a lease in the site still needs grants, which outlasts a restore to a lower level
-   * @param isLearner this server has the site log, but no vote in it
-   */
-  peersOf(hosts: Hosts, isReliedOn: boolean, isLearner = false): Peers | undefined {
+  /** @param isLearner this server has the site log, but no vote in it */
+  peersOf(hosts: Hosts, isLearner = false): Peers | undefined {
     const { order } = this.files
-    const mode = modeOf({ hasLevel: this.hasLevel, usesGrants: order?.usesGrants, isGranting: isReliedOn })
-    if (mode.name === 'arp' || Object.keys(hosts).length === 0) return undefined
+    if (Object.keys(hosts).length === 0) return undefined
     // A guard gets new keys only from its agent.
     const linked = new Set(this.#linked)
     const keptFor = (name: string): string[] => (linked.has(name) ? [] : (order?.peers?.others[name]?.keys ?? []))
@@ -79,7 +68,7 @@ export class GuardPaths {
   readonly grants: GuardedServer['grants'] = (hosts) => {
     const [{ report }, names] = [this.files, Object.keys(hosts)]
     const isPathProven = names.length > 0 && names.every(this.#isGranting(report, undefined))
-    return { hasLevel: this.hasLevel, isPathProven, waitMs: report?.fenceWaitMs }
+    return { isPathProven, waitMs: report?.fenceWaitMs }
   }
 
   readonly followRules: FollowGuardRules = (listener) => {
@@ -113,7 +102,6 @@ export class GuardPaths {
   }
 
   get warnings(): Warning[] {
-    if (modeOf({ hasLevel: this.hasLevel }).name === 'arp') return []
     const mode = modeOf(this.files.order).name
     const names = this.#blockedFor(mode === 'grants' ? warnOfProvenPathAfterMs : warnAfterMs)
     return names.length > 0 ? [guardUnreachable(names, guardPort, mode)] : []

@@ -7,7 +7,7 @@ export interface WatchdogDevice {
   identity: string
   /** The kernel's softdog, which resets exactly at its timeout. */
   isSoftware: boolean
-  /** It is also /dev/watchdog, the only device that a guard of release 0.4.0 uses. */
+  /** It is also /dev/watchdog. */
   isFirst: boolean
   isAlarmOnly: boolean
 }

@@ -56,11 +56,11 @@ test('softdog gets a minute only from a guard that leaves CSI volumes behind', (
   expect(timeouts).toEqual([12, 60])
 })
 
-test('only the device that release 0.4.0 feeds stays armed when the guard is killed', () => {
+test('softdog and the first device stay armed when the guard is killed', () => {
   const devices = [addWatchdog(root, 0, 'iTCO_wdt'), addWatchdog(root, 1, 'other'), addWatchdog(root, 2)]
   const watchdog = new Watchdog(root, (_, seconds) => seconds)
   watchdog.set(watchdogMs)
-  expect(devices.map(written)).toEqual(['.', '', 'V'])
+  expect(devices.map(written)).toEqual(['.', '', '.'])
   watchdog.set(undefined)
 })
 

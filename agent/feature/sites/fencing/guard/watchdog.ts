@@ -105,8 +105,7 @@ export class Watchdog {
     if (seconds !== slot.seconds && this.requestTimeout(descriptor, seconds) > seconds)
       this.requestTimeout(descriptor, least)
     slot.seconds = seconds
-    // A device whose last write was "V" stops when the guard is killed.
-    writeSync(descriptor, slot.device.isFirst || this.#mode.armsEveryWatchdog ? '.' : 'V')
+    writeSync(descriptor, '.')
   }
 }
 

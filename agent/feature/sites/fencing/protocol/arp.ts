@@ -3,12 +3,13 @@ import * as timing from '../../../../control/object/failover-timing.ts'
 import type { Mode } from './contract.ts'
 import { withAnswer } from './lease.ts'
 
-export const arp: Mode = {
-  name: 'arp',
+/** The mode of a server until all its peers grant, and so also while the guards' port is blocked. */
+export const switching: Mode = {
+  name: 'switching',
 
   leaseMs: timing.freezeAfterMs,
   extendLease(lease, { replies }) {
-    for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs, askedMs, arp.leaseMs)
+    for (const { host, askedMs } of replies) lease = withAnswer(lease, host, askedMs, askedMs, switching.leaseMs)
     return lease
   },
   probes: (unconfirmedMs) => unconfirmedMs >= timing.probeAfterMs,
@@ -16,12 +17,16 @@ export const arp: Mode = {
   watchdogMs: timing.watchdogMs,
   // The other servers wait for a fixed time, so a slower device would reset the host too late.
   acceptsWatchdog: (timeoutSeconds, wantedSeconds) => timeoutSeconds <= wantedSeconds,
-  // After a rollback, the guard of release 0.4.0 kills this guard and feeds only the first device.
-  armsEveryWatchdog: false,
   resetsHost: false,
   waitToPublish: () => undefined,
 
-  silenceOf: ({ node, arpSilenceOf }) => arpSilenceOf(node),
+  // A guard relies on grants before its record says so, so a fence needs both silences.
+  silenceOf({ node, arpSilenceOf, grants }) {
+    const unanswered = arpSilenceOf(node)
+    const ungranted = grants?.silenceOf(node)
+    if (!unanswered || !ungranted) return undefined
+    return { fromMs: Math.max(unanswered.fromMs, ungranted.fromMs), toMs: Math.min(unanswered.toMs, ungranted.toMs) }
+  },
   suspectedSinceMs: ({ fromMs }) => fromMs,
   lastConfirmationMs: ({ nowMs }) => nowMs,
   stagesAfter: (provenMs, waitedMs) => ({
@@ -30,16 +35,4 @@ export const arp: Mode = {
   }),
 
   recoveryMs: ({ verdictMs }) => verdictMs + timing.fencedAfterMs,
-}
-
-/** A guard relies on grants before its record says so. While guards grant, a fence by ARP therefore needs both silences. */
-export const switching: Mode = {
-  ...arp,
-  name: 'switching',
-  silenceOf(evidence) {
-    const unanswered = arp.silenceOf(evidence)
-    const ungranted = evidence.grants?.silenceOf(evidence.node)
-    if (!unanswered || !ungranted) return undefined
-    return { fromMs: Math.max(unanswered.fromMs, ungranted.fromMs), toMs: Math.min(unanswered.toMs, ungranted.toMs) }
-  },
 }

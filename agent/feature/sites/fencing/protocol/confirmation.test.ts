@@ -37,6 +37,7 @@ test.each<[string, object, Partial<GuardedServer>, string[]]>([
     exempt: () => calls.push('exempt'),
     ban: () => calls.push('ban'),
     frozen: [],
+    grants: () => ({}),
     ...state,
   }
   await confirm(server, { own: logs.own, client })
@@ -61,6 +62,7 @@ function scene(records: object = {}, state: Partial<GuardedServer> = {}, voters 
     kill: mock(),
     ban: mock(),
     exempt: mock(),
+    grants: () => ({}),
     ...state,
   }
   const duringBarrier = (act: () => unknown) => Object.assign(log.own, { barrier: () => Promise.resolve().then(act) })
@@ -144,7 +146,7 @@ test.each<[string, object, Partial<GuardedServer>, boolean]>([
   expect(needsConfirmation(server, log)).toBe(isNeeded)
 })
 
-type Facts = ReturnType<NonNullable<GuardedServer['grants']>>
+type Facts = ReturnType<GuardedServer['grants']>
 const [withArp, withGrants] = [undefined, true as const].map((usesGrants) => ({
   pods: [],
   confirmedMs: 0,
@@ -158,9 +160,8 @@ test.each<[string, Order | undefined, Facts, number | undefined, (true | undefin
   ['the guard has reported its wait', withGrants, { waitMs: 25_000 }, undefined, [true, true], 25_000],
   ['the guard reports no wait', withGrants, {}, 25_000, [true], 25_000],
   ['the server has booted', undefined, {}, 25_000, [true], 25_000],
-  ['the level was restored', withGrants, { hasLevel: false, waitMs: 25_000 }, 25_000, [true, undefined], undefined],
 ])('the orders and the published wait when %s', async (_, order, facts, before, usesGrants, after) => {
-  const state = { order, pods: () => [], grants: () => ({ hasLevel: true, ...facts }) }
+  const state = { order, pods: () => [], grants: () => facts }
   const { log, server, orders, run } = scene({ 'guards/a': { hosts, waitMs: before } }, state)
   expect(needsConfirmation(server, log)).toBe(before !== after || order?.usesGrants !== usesGrants.at(-1))
   await run()
@@ -168,11 +169,9 @@ test.each<[string, Order | undefined, Facts, number | undefined, (true | undefin
   expect(log.own.records.get('guards/a')!.value).toEqual({ hosts, waitMs: after })
 })
 
-test('a server that does not know of grants withdraws its wait, and new hosts do not switch a guard', async () => {
-  const old = scene({ 'guards/a': { hosts, waitMs: 25_000 } })
+test('new hosts do not switch a guard', async () => {
   const moved = scene({}, { hosts: () => ({}) })
-  await Promise.all([old.run(), moved.run()])
-  expect(old.log.own.records.get('guards/a')!.value).toEqual({ hosts })
+  await moved.run()
   expect(moved.orders.map(({ usesGrants }) => usesGrants)).toEqual([undefined, undefined])
 })
 
@@ -184,7 +183,7 @@ const withdrawn = { waitMs: 25_000, resetsHost: undefined }
 test.each<[string, GuardedPod[], GuardedPod[], string[], object]>([
   ['one of two such pods ends', [external, leaving], [pod, external], ['first external'], {}],
   ['the last such pod ends', [leaving], [pod], ['first leaving', 'first'], withdrawn],
-  ['the safeguards are turned off', [leaving], [{ ...other, uid: 'leaving' }], ['leaving', 'leaving'], withdrawn],
+  ['its volume is no longer external', [leaving], [{ ...other, uid: 'leaving' }], ['leaving', 'leaving'], withdrawn],
 ])('the orders of a server with external volumes when %s', async (_, before, pods, uids, change) => {
   const promise = { hosts, waitMs: 25_001, resetsHost: true }
   const state = { order: { ...withGrants!, pods: before }, pods: () => pods, resetsHost: true }

@@ -45,7 +45,7 @@ export interface GuardedServer {
   /** Undefined while the neighbours are unknown. */
   hosts(): Hosts | undefined
   /** The facts for `modeOf`. The guard reports `waitMs` once it has switched to grants. */
-  grants?(hosts: Hosts): { hasLevel?: boolean; isPathProven?: boolean; waitMs?: number | undefined }
+  grants(hosts: Hosts): { isPathProven?: boolean; waitMs?: number | undefined }
   /** See `GuardReport.resetsHost`. */
   readonly resetsHost?: boolean
   /** Its guard asks to yield. */
@@ -122,9 +122,9 @@ function promiseOf(
   hosts: Hosts,
   promise: GuardRecord | undefined,
 ): Pick<Order, 'usesGrants'> & Omit<GuardRecord, 'hosts'> {
-  const { hasLevel, isPathProven, waitMs: reportedMs } = server.grants?.(hosts) ?? { hasLevel: false }
+  const { isPathProven, waitMs: reportedMs } = server.grants(hosts)
   const publishedMs = promise?.resetsHost ? promise.waitMs! - 1 : promise?.waitMs
-  const next = modeOf({ hasLevel, isPathProven, usesGrants: server.order?.usesGrants, waitMs: publishedMs })
+  const next = modeOf({ isPathProven, usesGrants: server.order?.usesGrants, waitMs: publishedMs })
   if (next.name !== 'grants') return {}
   const waitMs = modeOf(server.order) === next ? (reportedMs ?? publishedMs) : publishedMs
   const resetsHost = modeOf({ waitMs }).resetsHost && server.resetsHost && pods.some(isExternal)

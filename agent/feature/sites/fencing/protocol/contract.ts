@@ -6,7 +6,7 @@ import type { GuardRecord } from './records.ts'
 
 /** The lease that a guard keeps, and the proof with which the other servers show that this lease has ended. */
 export interface Mode {
-  name: 'arp' | 'switching' | 'grants'
+  name: 'switching' | 'grants'
 
   leaseMs: number
   extendLease(lease: Lease, responses: Responses): Lease
@@ -17,8 +17,6 @@ export interface Mode {
   /** The time for a reset by the watchdog at the end of a lease. */
   watchdogMs: number
   acceptsWatchdog(timeoutSeconds: number, wantedSeconds: number): boolean
-  /** Whether the watchdog devices other than the first stay armed when the guard is killed. */
-  armsEveryWatchdog: boolean
   /** Whether the guard lets the watchdog reset an isolated host that has external volumes. */
   resetsHost: boolean
   /** The wait that the guard asks its agent to publish, if its fastest watchdog needs `resetMs`. */
@@ -49,8 +47,6 @@ export type SilenceOf = (node: string) => Silence | undefined
 
 /** What this server knows while its guard may be granting. */
 export interface GrantEvidence {
-  /** The cluster has the feature level for grants. */
-  hasLevel: boolean
   /** The latest period in which the guard certainly granted that node nothing. */
   silenceOf: SilenceOf
   /** See `Contacts.quietMs`. */

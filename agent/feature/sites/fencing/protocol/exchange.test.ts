@@ -49,13 +49,12 @@ test('a guard whose agent is down keeps getting grants after its keys are retire
   const [neighbour, files] = [{ name: 'a', state: 'linked' }, { order: {} }]
   const node = {
     assignment: { nodeName: 'b' },
-    cluster: { levels: { has: () => true } },
     liveKeyring,
     neighbours: { status: [neighbour] },
   }
   const paths = new GuardPaths(node as never, files as never)
   const nextKeys = (): string[] => {
-    const peers = paths.peersOf({ a: 'a' }, true)!
+    const peers = paths.peersOf({ a: 'a' })!
     files.order = { peers }
     return peers.others.a!.keys
   }

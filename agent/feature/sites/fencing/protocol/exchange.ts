@@ -52,7 +52,7 @@ const [macBytes, nonceBytes] = [32, 16]
 const headerBytes = macBytes + 1 + nonceBytes
 /** A grant for an older challenge is ignored. */
 const maxOpenChallenges = 8
-/** Ends the challenges of a quiet guard. Earlier releases ignore it, and never send it. */
+/** Ends the challenges of a quiet guard. */
 const quietMark = 'quiet'
 
 const macOf = (key: string, body: Buffer): Buffer => createHmac('sha256', key).update(body).digest()

@@ -1,5 +1,6 @@
 import { expect, test } from 'bun:test'
 import { logWith } from '../test/log-with.ts'
+import type { GrantEvidence } from './contract.ts'
 import { Fencer } from './fencer.ts'
 
 const guard = (hosts: string) => ({ 'guards/b': { hosts: Object.fromEntries([...hosts].map((name) => [name, ''])) } })
@@ -7,10 +8,11 @@ const begun = { id: 'first', reporters: [], isComplete: false }
 const silent =
   (fromMs = 0, toMs = 1e6) =>
   () => ({ fromMs, toMs })
+const neverGranted: GrantEvidence = { silenceOf: silent() }
 
 test('a fence begins only for a silent server that has promised to freeze, and is not the only voter', () => {
   const changes = (hosts: string, voters: string, isSilent = true) =>
-    new Fencer('a').changes(logWith(guard(hosts), voters).own, isSilent ? silent() : () => undefined, 0)
+    new Fencer('a').changes(logWith(guard(hosts), voters).own, isSilent ? silent() : () => undefined, 0, neverGranted)
   expect(changes('a', 'ba')).toEqual([{ key: 'fences/b', version: 0, value: { ...begun, id: expect.any(String) } }])
   expect([changes('c', 'ab'), changes('a', 'b'), changes('a', 'ab', false)]).toEqual([[], [], []])
 })
@@ -38,9 +40,9 @@ test.each<[string, Partial<typeof usual>, object | undefined]>([
   const { hosts, voters, fork, fence, fromMs, toMs, nowMs } = { ...usual, ...facts }
   const { own, put } = logWith({ ...guard(hosts), 'fences/b': begun }, voters, fork)
   const fencer = new Fencer('a')
-  expect(fencer.changes(own, silent(), 10_000)).toEqual([])
+  expect(fencer.changes(own, silent(), 10_000, neverGranted)).toEqual([])
   put({ 'fences/b': fence && { ...begun, ...fence } })
-  expect(fencer.changes(own, silent(fromMs, toMs), nowMs)).toMatchObject(
+  expect(fencer.changes(own, silent(fromMs, toMs), nowMs, neverGranted)).toMatchObject(
     value ? [{ version: fence ? 101 : 0, value }] : [],
   )
 })

@@ -24,12 +24,12 @@ export class Fencer {
   }
 
   /** The changes to commit now. `own` may be outdated, because each change names the version that it saw. */
-  changes(own: OwnSiteLog, arpSilenceOf: SilenceOf, nowMs: number, grants?: GrantEvidence): RecordChange[] {
+  changes(own: OwnSiteLog, arpSilenceOf: SilenceOf, nowMs: number, grants: GrantEvidence | undefined): RecordChange[] {
     const self = this.#self
     return own.records.list<GuardRecord>(guardPrefix).flatMap(({ key: guardKey, value: promise, version }) => {
       const node = guardKey.slice(guardPrefix.length)
       const evidence: Evidence = { self, node, own, arpSilenceOf, grants, nowMs }
-      const mode = modeOf({ hasLevel: grants?.hasLevel ?? false, waitMs: promise.waitMs, isGranting: !!grants })
+      const mode = modeOf(promise)
       const silence = mode.silenceOf(evidence)
       if (!silence || !Object.hasOwn(promise.hosts, self) || isSoleVoter(own.status, node)) return []
       const key = fencePrefix + node

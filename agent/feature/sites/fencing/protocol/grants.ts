@@ -22,7 +22,6 @@ export const grants: Mode = {
   watchdogMs: timing.grantedWatchdogMs,
   // The published wait allows for a device that is slower than wanted.
   acceptsWatchdog: (timeoutSeconds) => timeoutSeconds <= maxWatchdogSeconds,
-  armsEveryWatchdog: true,
   resetsHost: true,
   waitToPublish: timing.fenceWaitMs,
 

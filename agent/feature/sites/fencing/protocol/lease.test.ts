@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { arp } from './arp.ts'
+import { switching } from './arp.ts'
 import { answersNeeded, expiredLease, mayRun, reportsNeeded, withConfirmation } from './lease.ts'
 
 const hostsOf = (names: string) => Object.fromEntries([...names].map((name) => [name, '']))
@@ -24,12 +24,12 @@ test.each<[string, string | undefined, Record<string, number>, number]>([
   ['an answer while the hosts change', undefined, { b: 20_000 }, 25_000],
 ])('the end of a lease with %s', (_, names, answers, endMs) => {
   const replies = Object.entries(answers).map(([host, askedMs]) => ({ host, askedMs }))
-  const extended = arp.extendLease(lease, { replies, nowMs: Infinity })
+  const extended = switching.extendLease(lease, { replies, nowMs: Infinity })
   const hosts = names ? hostsOf(names) : undefined
-  expect([endMs - 1, endMs].map((atMs) => mayRun(extended, hosts, atMs, arp.leaseMs))).toEqual([true, false])
+  expect([endMs - 1, endMs].map((atMs) => mayRun(extended, hosts, atMs, switching.leaseMs))).toEqual([true, false])
 })
 
 test('a host boots without a lease, and an old confirmation does not shorten a lease', () => {
-  expect(mayRun(expiredLease, hostsOf('b'), 0, arp.leaseMs)).toBe(false)
+  expect(mayRun(expiredLease, hostsOf('b'), 0, switching.leaseMs)).toBe(false)
   expect(withConfirmation(lease, 5000)).toEqual(lease)
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'bun:test'
 import { logWith } from '../test/log-with.ts'
-import { arp, switching } from './arp.ts'
+import { switching } from './arp.ts'
 import type { Mode } from './contract.ts'
 import { Fencer } from './fencer.ts'
 import { grants } from './grants.ts'
@@ -8,14 +8,11 @@ import { expiredLease, withConfirmation } from './lease.ts'
 import { fenceWaitsOf, modeOf, reliesOnGrants } from './mode.ts'
 
 test.each<[string, Parameters<typeof modeOf>[0], Mode['name']]>([
-  ['a guard without an order', undefined, 'arp'],
+  ['a guard without an order', undefined, 'switching'],
   ['a guard that was ordered to use grants', { usesGrants: true }, 'grants'],
   ['a server that has published a wait', { waitMs: 25_000 }, 'grants'],
-  ['a new server, or a server whose port is blocked', { hasLevel: true }, 'switching'],
-  ['a server to which all peers grant', { hasLevel: true, isPathProven: true }, 'grants'],
-  ['a server below the level', { hasLevel: false, isPathProven: true, waitMs: 25_000 }, 'arp'],
-  ['a restored server whose guard uses grants', { hasLevel: false, usesGrants: true }, 'switching'],
-  ['a restored server whose peers use grants', { hasLevel: false, isGranting: true }, 'switching'],
+  ['a new server, or a server whose port is blocked', { isPathProven: false }, 'switching'],
+  ['a server to which all peers grant', { isPathProven: true }, 'grants'],
 ])('the mode of %s', (_, facts, name) => {
   expect(modeOf(facts).name).toBe(name)
 })
@@ -29,7 +26,6 @@ test('only a record with a wait shows a lease from grants', () => {
 })
 
 test.each([
-  ['arp', arp, 9999, { b: 4000 }],
   ['switching', switching, 9999, { b: 4000 }],
   ['grants', grants, 9999, { c: 5000 }],
   ['grants', grants, 10_000, {}],
@@ -39,24 +35,28 @@ test.each([
 })
 
 test.each([
-  ['arp', arp, { probes: [false, true], mayBeQuiet: [false, false], accepts: [6], isStrict: false, waitMs: undefined }],
+  [
+    'switching',
+    switching,
+    { probes: [false, true], mayBeQuiet: [false, false], accepts: [6], resetsHost: false, waitMs: undefined },
+  ],
   [
     'grants',
     grants,
-    { probes: [false, false], mayBeQuiet: [true, false], accepts: [6, 7, 30], isStrict: true, waitMs: 49_000 },
+    { probes: [false, false], mayBeQuiet: [true, false], accepts: [6, 7, 30], resetsHost: true, waitMs: 49_000 },
   ],
-])('what a guard does in the mode %s', (_, mode, { isStrict, ...expected }) => {
+])('what a guard does in the mode %s', (_, mode, expected) => {
   expect<unknown>({
     probes: [4999, 5000].map(mode.probes),
     mayBeQuiet: [2999, 3000].map(mode.mayBeQuiet),
     accepts: [6, 7, 30, 31].filter((seconds) => mode.acceptsWatchdog(seconds, 6)),
+    resetsHost: mode.resetsHost,
     waitMs: mode.waitToPublish(30_000),
   }).toEqual(expected)
-  expect([mode.armsEveryWatchdog, mode.resetsHost]).toEqual([isStrict, isStrict])
 })
 
 test.each([
-  [50_000, false, true, arp],
+  [50_000, false, true, switching],
   [45_000, false, false, grants],
   [35_000, false, true, grants],
   [23_000, true, true, grants],
@@ -66,7 +66,6 @@ test.each([
 
 type Period = [fromMs: number, toMs: number] | undefined
 const usual = {
-  hasLevel: true,
   waitMs: 25_000 as number | undefined,
   hosts: 'a',
   voters: 'ab',
@@ -79,14 +78,14 @@ const byArp = { waitMs: undefined }
 
 /** Returns a function that tells what the server `a` writes to the fence of `b` at a given time. */
 function fencerOf(facts: Partial<typeof usual>, records = {}) {
-  const { hasLevel, waitMs, hosts, voters, heardMs, quietMs, unanswered, ungranted } = { ...usual, ...facts }
+  const { waitMs, hosts, voters, heardMs, quietMs, unanswered, ungranted } = { ...usual, ...facts }
   const promise = { hosts: Object.fromEntries([...hosts].map((name) => [name, ''])), waitMs }
   const { own, put } = logWith({ 'guards/b': promise, ...records }, voters)
   Object.assign(own, { heardAtMs: () => heardMs })
   const fencer = new Fencer('a')
   const writeAt = (nowMs: number) => {
     const until = (period: Period) => () => period && { fromMs: period[0], toMs: Math.min(period[1], nowMs) }
-    return fencer.changes(own, until(unanswered), nowMs, { hasLevel, quietMs, silenceOf: until(ungranted) })[0]?.value
+    return fencer.changes(own, until(unanswered), nowMs, { quietMs, silenceOf: until(ungranted) })[0]?.value
   }
   return { writeAt, put }
 }
@@ -97,11 +96,15 @@ test.each<[string, Partial<typeof usual>, boolean]>([
   ['a later message of the site log', { ungranted: [0, 3000], heardMs: 1 }, false],
   ['a guard that was quiet', { ungranted: [0, 3000], quietMs: 1 }, false],
   ['only silence to ARP', { unanswered: [0, 3000] }, false],
-  ['a false wait below the level', { ungranted: [0, 3000], hasLevel: false }, false],
   ['only silence to ARP while switching', { ...byArp, unanswered: [0, 3000] }, false],
   ['both silences while switching', { ...byArp, unanswered: [0, 3000], ungranted: [0, 3000] }, true],
 ])('whether a fence begins with %s', (_, facts, begins) => {
   expect(fencerOf(facts).writeAt(3000) !== undefined).toBe(begins)
+})
+
+test.each([25_000, undefined])('a server whose guard has no peers yet fences nobody (published wait: %p)', (waitMs) => {
+  const { own } = logWith({ 'guards/b': { hosts: { a: '' }, waitMs } })
+  expect(new Fencer('a').changes(own, () => ({ fromMs: 0, toMs: 60_000 }), 60_000, undefined)).toEqual([])
 })
 
 const begun = { id: 'first', reporters: [], isComplete: false }

@@ -38,7 +38,8 @@ test('a volume record of the first format names the primary', () => {
 
 test('fences and guards of the first format still apply', () => {
   expect(['n2', 'n3'].filter((node) => fencedPrecondition(logs.records.list(fencePrefix), node))).toEqual(['n3'])
-  expect(new Fencer('n3').changes(logs.own, () => ({ fromMs: 0, toMs: 0 }), 0)).toMatchObject([{ key: 'fences/n2' }])
+  const silenceOf = () => ({ fromMs: 0, toMs: 0 })
+  expect(new Fencer('n3').changes(logs.own, silenceOf, 0, { silenceOf })).toMatchObject([{ key: 'fences/n2' }])
 })
 
 test('only a complete fence is a precondition', () => {

@@ -17,8 +17,8 @@ export interface GuardRecord {
   /** Present if only grants and confirmations extend its lease: the silence after which its fence is complete. */
   waitMs?: number | undefined
   /**
-   * Its watchdog resets it `resetHostAfterMs` after its lease has expired. `waitMs` is then 1 ms longer, so that release 0.5.0 replaces
-   * the record after a rollback.
+   * Its watchdog resets it `resetHostAfterMs` after its lease has expired. `waitMs` is then 1 ms longer, so that comparing the
+   * waits also finds a change of this promise.
    */
   resetsHost?: true | undefined
 }

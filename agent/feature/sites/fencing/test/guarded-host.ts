@@ -48,6 +48,7 @@ export class GuardedHost {
       isBound: () => true,
       hosts: () => hosts,
       ownAddresses: () => onLink.ownAddresses,
+      grants: () => ({}),
     }
     this.server = new OwnServer({
       name: 'a',

@@ -55,7 +55,9 @@ async function pullCable(seed: number) {
       host.partner.enter(() => prober.ask(new Map([['a', '192.168.7.2']]), []))
     }),
     repeat(async () => {
-      const changes = fencer.changes(log, (name) => watch.silenceOf(name), performance.now())
+      // The partner runs no guard here, so it has never granted.
+      const grants = { silenceOf: () => ({ fromMs: 0, toMs: performance.now() }) }
+      const changes = fencer.changes(log, (name) => watch.silenceOf(name), performance.now(), grants)
       if (changes.length > 0) await log.commit(changes)
     }),
   ]

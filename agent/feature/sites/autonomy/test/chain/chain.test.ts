@@ -18,10 +18,10 @@ const rare = new Set(
   Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads, ...modeChanges }),
 ).difference(
   new Set([
-    'level-9-pulled-cable',
-    'level-9-agent-fails',
-    'level-9-old-silence',
-    'level-9-stalled-fencer',
+    'switching-pulled-cable',
+    'switching-agent-fails',
+    'switching-old-silence',
+    'switching-stalled-fencer',
     'port-blocked-later',
     'half-switched',
     'late-grant',

@@ -61,13 +61,10 @@ export async function startFeatures(
     await stopFencing()
     await stopSiteLog()
   }
-  const raiseLevel = async (use?: { level: number }) =>
-    use && use.level > server.featureLevel ? 'upgrade all nodes' : undefined
-  const services = { holderReports: holders, raiseLevel }
   return {
     siteLogs,
     holders,
-    volumeControllers: whenServed([replicatedVolumes], (context) => createControllers(context, services)),
+    volumeControllers: whenServed([replicatedVolumes], (context) => createControllers(context, holders)),
     onLinkLost: (listener) =>
       void links.onChange(() => links.status().some(({ state }) => state !== 'connected') && listener()),
   }
@@ -94,7 +91,7 @@ function needsOf(server: Server, parts: AgentParts) {
     keyring: { operations: { generation: 1 } },
     liveKeyring: { current: { clusterSeed: '00' } },
     mesh: { links, tunnels: links, consensus, nameOf: (key: string) => key },
-    cluster: { store: parts.store, membership, levels: { has: (level: number) => level <= server.featureLevel } },
+    cluster: { store: parts.store, membership },
     witnesses: witnessesOf(name),
   }
 }

@@ -36,7 +36,7 @@ for (const [name, history] of Object.entries(modeChanges)) scenes.set(name, hist
 export const histories = new Map<string, History>([
   ...scenes,
   ['random', randomHistory],
-  ['random-level-9', { ...randomHistory, lease: 'arp' }],
+  ['random-switching', { ...randomHistory, lease: 'arp' }],
   ['random-switch', randomSwitch],
   ['random-stand-in', randomStandIn],
   ['random-large', randomLargeSite],

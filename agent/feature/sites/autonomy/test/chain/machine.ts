@@ -26,7 +26,7 @@ class MemoryFiles extends GuardFiles {
     guard?: Process
   } = {}
 
-  constructor(private readonly server: Server) {
+  constructor(server: Server) {
     super('/nonexistent', () => server.uptimeMs())
   }
 
@@ -50,14 +50,10 @@ class MemoryFiles extends GuardFiles {
     return this.stored.guard?.isAlive ? 0 : undefined
   }
 
-  override writeOrder = (order: Order) => {
-    const isUnknown = this.server.isOldRelease && order.peers?.mayBeQuiet
-    this.stored.order = isUnknown ? { ...order, peers: { ...order.peers!, mayBeQuiet: undefined } } : order
-  }
+  override writeOrder = (order: Order) => void Object.assign(this.stored, { order })
   override writeYieldOrder = (yieldOrder: YieldOrder) => void Object.assign(this.stored, { yieldOrder })
   override writeReport = (report: GuardReport) => {
     this.stored.report = JSON.parse(JSON.stringify(report))
-    if (this.server.isOldRelease) delete this.stored.report!.contacts?.quietMs
   }
   override setExempt = (isExempt: boolean) => void Object.assign(this.stored, { isExempt })
 }

@@ -177,6 +177,7 @@ export class GuardPort {
     const [{ server }, { port }] = [this, to.guard]
     server.sent.guardDatagrams++
     if (!server.sendsPacketsTo(to) || !port.isAdmitted || [server.guardPath, to.guardPath].includes('blocked')) return
+    if (server.isGuardPortClosed || to.isGuardPortClosed) return
     const arrive = () => port.#receive?.(datagram, server.name)
     if (server.guardPath === 'held') this.#held.push(arrive)
     else queueMicrotask(arrive)

@@ -1,3 +1,4 @@
+import type { GuardHealth } from '../../../fencing/index.ts'
 import { checkedLogOf } from '../../../sites/check/peer-rpc.ts'
 import type { Failure, Prediction } from '../../../sites/check/prediction.ts'
 import { checkSite } from '../../../sites/check/report.ts'
@@ -6,6 +7,8 @@ import { writeEveryMs } from './client.ts'
 import type { Shop } from './shop.ts'
 
 /** What `skein site check` prints at head office. */
+const healthyGuard: GuardHealth = { isFailing: false, unreachable: [], resetsFor: undefined }
+
 export async function predict(
   { world, office, holders, servers }: Shop,
   { failure, node }: Failure,
@@ -14,7 +17,7 @@ export async function predict(
     client: world.api.client('admin'),
     voters: () => [office.name],
     holders,
-    siteLogOn: async (wanted) => checkedLogOf(servers.find(({ name }) => name === wanted)?.siteLogs?.own),
+    siteLogOn: async (wanted) => checkedLogOf(servers.find(({ name }) => name === wanted)?.siteLogs?.own, healthyGuard),
     nowMs: () => world.clock.nowMs(),
   }
   const facts = await withResponses(sources, (await readFacts(sources, {})).facts, 'shop')
@@ -22,7 +25,7 @@ export async function predict(
     { name: 'shop', home: false, nodes: servers.map(({ name }) => ({ name, ready: true })) },
     facts,
   )
-  return predictions!.find((one) => one.failure === failure && one.node === node)!
+  return predictions.find((one) => one.failure === failure && one.node === node)!
 }
 
 /** Call it right after the failure. It waits for the outcome. */

@@ -1,5 +1,4 @@
 import { nodes } from '../../../../../../api/schema/generated/resources.ts'
-import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { readiness } from '../../../../../control/controller/node/lifecycle.ts'
 import { bootMs } from '../../../../../control/object/failover-timing.ts'
 import { onMain } from '../simulator/objects.ts'
@@ -41,22 +40,21 @@ export const randomHistory: History = {
   },
 }
 
-/** Each server learns of the feature level for grants at its own time, and faults strike at any step of its switch. */
+/** The port of each server's guard opens at its own time, and faults strike at any step of its switch. */
 export const randomSwitch: History = {
   lease: 'arp',
   async run(shop) {
     const { random } = shop.world
     await shop.deploy()
-    shop.office.featureLevel = guardGrantsLevel
-    const raised = shop.servers.map(async (server) => {
+    const opened = shop.servers.map(async (server) => {
       await shop.wait(0, random.pick([0.1, 0.1, 3, 30]))
-      server.featureLevel = guardGrantsLevel
+      server.isGuardPortClosed = false
     })
     for (let step = random.integer(1, 3); step > 0; step--) {
       await shop.wait(0, 7)
       await anyFault(shop, random.chance(0.6) ? shop.primary : random.pick(shop.servers))
     }
-    await Promise.all([...raised, shop.wait(20, 70)])
+    await Promise.all([...opened, shop.wait(20, 70)])
     await shop.heal()
   },
 }
@@ -90,7 +88,7 @@ export function anyFault(shop: Shop, server: Server): unknown {
     if (server.process?.isStalled) return server.setStalled(false)
     if (shop.servers.some(({ drops }) => drops.size > 0)) return shop.reconnect()
   }
-  if (server.featureLevel >= guardGrantsLevel && random.chance(0.15)) {
+  if (!server.isGuardPortClosed && random.chance(0.15)) {
     server.guard.port.release()
     server.guardPath = random.pick(['open', 'blocked', 'held'] as const)
     return shop.world.note(`guard's path ${server.guardPath}`, server.name)

@@ -1,5 +1,4 @@
 import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
-import { guardGrantsLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { fencePrefix } from '../../../../../control/object/fencing.ts'
 import type { Started } from '../../../../../framework/feature.ts'
 import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
@@ -31,8 +30,8 @@ export class Server extends Host {
   readonly liftedFences = new Set<string>()
   override bootedMs = -3_600_000
   clockRate = 1
-  /** The cluster's level, as far as this server knows. */
-  featureLevel = guardGrantsLevel
+  /** A firewall drops its guard's datagrams in both directions. That is no fault, so no repair ends it. */
+  isGuardPortClosed = false
   /** What the network does to its guard's datagrams: `blocked` in both directions, or `held` on their way out. */
   guardPath: 'open' | 'blocked' | 'held' = 'open'
   watchdog: 'softdog' | 'hardware' | 'slow' | 'none' = this.world.random.pick(['softdog', 'hardware'] as const)
@@ -40,8 +39,6 @@ export class Server extends Host {
   answersArpWhenOff = false
   /** A bridge between this server and its cable answers ARP for all other devices. */
   hasArpProxy = false
-  /** Its agent and guard know nothing of quiet guards, as in release 0.5.0. Change it only while the agent is down. */
-  isOldRelease = false
   /** What it has sent, since the simulation began. */
   readonly sent = { guardDatagrams: 0, siteLogMessages: 0 }
   /** Its agent gets `systemctl stop`, and not a restart. */

@@ -12,7 +12,6 @@ import {
   volumeSupportAnnotation,
 } from '../../../../../../api/object/volume-kind.ts'
 import * as refs from '../../../../../../api/schema/generated/resources.ts'
-import { guardGrantsLevel, siteLogLevel } from '../../../../../../mesh/log/codec/feature-level.ts'
 import { clockError } from '../../../../../control/object/failover-timing.ts'
 import { fenceMarkOf, fencePrefix } from '../../../../../control/object/fencing.ts'
 import { PodGates } from '../../../../../framework/state/pod-gates.ts'
@@ -35,7 +34,7 @@ export interface Shape {
   /** `none` is a site of one server. */
   thirdVote: 'cluster' | 'witness' | 'router' | 'third server' | 'none'
   hasClockErrors?: boolean
-  /** The cluster starts below the feature level for grants. */
+  /** The guards' port is closed from the start, so the servers stay in the mode `switching`. */
   lease?: 'arp' | undefined
   /** The number of servers, if it is more than `thirdVote` needs. */
   size?: number | undefined
@@ -59,7 +58,7 @@ export class Shop {
     this.office = world.addSite('office', 1, 0, Server).hosts[0] as Server
     this.site = world.addSite('shop', shape.size ?? sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
-    if (shape.lease === 'arp') for (const server of [this.office, ...this.servers]) server.featureLevel = siteLogLevel
+    if (shape.lease === 'arp') for (const server of this.servers) server.isGuardPortClosed = true
     for (const { images } of this.servers) images.hasDrbd = shape.mode === 'mirrored'
     if (shape.hasClockErrors)
       for (const server of this.servers) server.clockRate += random.pick([-clockError, 0, clockError])
@@ -236,7 +235,7 @@ export class Shop {
       )
     )
       return 'a server has no vote'
-    if (servers.some((server) => server.featureLevel >= guardGrantsLevel && !server.usesGrants))
+    if (!servers.some((server) => server.isGuardPortClosed) && servers.some((server) => !server.usesGrants))
       return 'a lease still relies on ARP'
     if (onMain(this.world, refs.nodes).some(fenceMarkOf)) return 'a Node is marked as fenced'
     // A holder that learns of another primary kills its pods, and a Deployment leaves them as Failed.

@@ -1,8 +1,8 @@
-/** Leases from ARP, which a cluster uses until its upgrade is confirmed. */
+/** Leases from ARP, which a site keeps while the guards' port is closed. */
 import { fencePrefix } from '../../../../../../control/object/fencing.ts'
 import type { Scene } from '../scene.ts'
 import { races, separate, three } from './races.ts'
-import { blackout, pair } from './situation.ts'
+import { pair } from './situation.ts'
 import { situations } from './situations.ts'
 
 const common: Record<string, Scene> = { ...situations, ...races }
@@ -13,6 +13,7 @@ const unchanged = [
   'standby-dies',
   'switch-off',
   'shutdown',
+  'night-standby-boots',
   'one-report',
   'late-reply',
   'mute-primary',
@@ -22,15 +23,6 @@ const unchanged = [
 const scenes: Record<string, Scene> = {
   ...Object.fromEntries(unchanged.map((name) => [name, common[name]!])),
   'blackout-both-boot': { ...situations['blackout-both-boot'], result: 'pauses' },
-  /** The primary gets the only vote. */
-  night: {
-    ...situations['night-standby-boots'],
-    result: 'waits',
-    async act({ primary, standby }) {
-      await Promise.all([primary.shutDown(), standby.shutDown()])
-      await blackout(standby)
-    },
-  },
   firewall: { ...races.firewall, result: { copied: 'continues' } },
   'isolated-guard-hangs': {
     ...situations['isolated-guard-hangs'],
@@ -72,5 +64,5 @@ const scenes: Record<string, Scene> = {
 }
 
 export const arpScenes: Record<string, Scene> = Object.fromEntries(
-  Object.entries(scenes).map(([name, scene]) => [`level-9-${name}`, { ...scene, lease: 'arp' }]),
+  Object.entries(scenes).map(([name, scene]) => [`switching-${name}`, { ...scene, lease: 'arp' }]),
 )

@@ -2,7 +2,6 @@
 
 import { uniqueVolumeName } from '../../../../../../../api/object/attached-volume.ts'
 import * as refs from '../../../../../../../api/schema/generated/resources.ts'
-import { safeguardsConfigMap, settingsNamespace } from '../../../../../../framework/settings.ts'
 import { namespace, onMain } from '../../simulator/objects.ts'
 import type { Scene } from '../scene.ts'
 import type { Shop } from '../shop.ts'
@@ -12,18 +11,10 @@ import { keepDown } from './yield-scenes.ts'
 const csi = { driver: 'san.example.com', volumeHandle: 'lun-1' }
 const shapes = { thirdVote: ['witness', 'third server'] } as const
 
-async function setSafeguards({ world }: Shop, isOn: boolean): Promise<void> {
-  const settings = world.api.client('admin').resource(refs.configmaps, settingsNamespace)
-  if (isOn) await settings.create({ metadata: { name: safeguardsConfigMap }, data: { enabled: 'true' } })
-  else await settings.delete(safeguardsConfigMap)
-}
-
 /** Returns the pod's state. The simulator has no driver, so any start on another server counts as a mount. */
-async function deploy(shop: Shop, hasSafeguards = true) {
+async function deploy(shop: Shop) {
   const { world, primary } = shop
   const admin = world.api.client('admin')
-  await admin.resource(refs.namespaces).create({ metadata: { name: settingsNamespace } })
-  if (hasSafeguards) await setSafeguards(shop, true)
   const [metadata, capacity] = [{ name: 'lun' }, { storage: '1Gi' }]
   const shared = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
   await admin.resource(refs.persistentvolumes).create({ metadata, spec: { ...shared, capacity, csi } })
@@ -47,24 +38,6 @@ async function deploy(shop: Shop, hasSafeguards = true) {
     isInUse: () => onMain(world, refs.nodes).some((node) => node.status?.volumesInUse?.length),
   }
 }
-
-const staysHeld = (prepare: (cast: Parameters<Scene['act']>[0]) => ReturnType<typeof deploy>): Scene => ({
-  result: { copied: 'fails over' },
-  shapes,
-  async act(cast) {
-    const { shop, primary, standby } = cast
-    const { world } = shop
-    const volume = await prepare(cast)
-    primary.setCable(false)
-    await shop.wait(200)
-    if (!volume.isInUse()) world.fail('one server for a CSI volume', 'it was released without a promise')
-    if (volume.isReset()) world.fail('no reset without a promise', primary.name)
-    const warning = (await standby.fencingWarnings!()).find(({ code }) => code === 'csi-volumes-held')
-    if (!warning?.remedy.startsWith(`if ${primary.name} is certainly off, run kubectl taint node ${primary.name} `))
-      world.fail('health gives the command', String(warning?.line))
-    shop.reconnect()
-  },
-})
 
 export const externalVolumeScenes: Record<string, Scene> = {
   'csi-isolated': {
@@ -94,32 +67,20 @@ export const externalVolumeScenes: Record<string, Scene> = {
         shop.world.fail('a pod on a CSI volume continues after a short isolation', primary.name)
     },
   },
-  'csi-without-watchdog': staysHeld(({ shop, primary }) => {
-    primary.watchdog = 'none'
-    return deploy(shop)
-  }),
-  'csi-without-safeguards': staysHeld(async ({ shop }) => {
-    const hadSafeguards = shop.world.random.pick([true, false])
-    const volume = await deploy(shop, hadSafeguards)
-    if (hadSafeguards) await setSafeguards(shop, false)
-    await shop.wait(12)
-    return volume
-  }),
-  /** The safeguards change shortly before the isolation, and again during it. Only the invariants count. */
-  'csi-safeguards-change': {
+  'csi-without-watchdog': {
     result: { copied: 'fails over' },
     shapes,
-    async act({ shop, primary }) {
-      const wasOn = shop.world.random.pick([true, false])
-      const volume = await deploy(shop, wasOn)
-      await setSafeguards(shop, !wasOn)
-      await shop.wait(0, 8)
+    async act({ shop, primary, standby }) {
+      const { world } = shop
+      primary.watchdog = 'none'
+      const volume = await deploy(shop)
       primary.setCable(false)
-      await shop.wait(30, 100)
-      if (wasOn) await setSafeguards(shop, true)
-      await shop.wait(130)
-      if (!volume.isInUse() && !volume.isReset())
-        shop.world.fail('one server for a CSI volume', 'it was released without a reset')
+      await shop.wait(200)
+      if (!volume.isInUse()) world.fail('one server for a CSI volume', 'it was released without a promise')
+      if (volume.isReset()) world.fail('no reset without a promise', primary.name)
+      const warning = (await standby.fencingWarnings!()).find(({ code }) => code === 'csi-volumes-held')
+      if (!warning?.remedy.startsWith(`if ${primary.name} is certainly off, run kubectl taint node ${primary.name} `))
+        world.fail('health gives the command', String(warning?.line))
       shop.reconnect()
     },
   },

@@ -1,6 +1,5 @@
 /** Faults of the guards' heartbeats, and the switch from ARP. */
 
-import { guardGrantsLevel, siteLogLevel } from '../../../../../../../mesh/log/codec/feature-level.ts'
 import type { Scene } from '../scene.ts'
 import type { Server } from '../server.ts'
 import type { Shop } from '../shop.ts'
@@ -11,8 +10,8 @@ import { yieldScenes } from './yield-scenes.ts'
 
 const guardedPair = { ...pair, kind: ['StatefulSet'] } as const
 
-function raiseLevel({ office, servers }: Shop): void {
-  for (const server of [office, ...servers]) server.featureLevel = guardGrantsLevel
+function openGuardPorts({ servers }: Shop): void {
+  for (const server of servers) server.isGuardPortClosed = false
 }
 
 async function expectWarning({ world, process, fencingWarnings }: Server): Promise<void> {
@@ -61,7 +60,7 @@ export const grantScenes: Record<string, Scene> = {
     lease: 'arp',
     async act({ shop, primary }) {
       primary.guardPath = 'blocked'
-      raiseLevel(shop)
+      openGuardPorts(shop)
       await expectWarning(primary)
       primary.killAgent()
     },
@@ -166,38 +165,10 @@ export const grantScenes: Record<string, Scene> = {
     shapes: pair,
     lease: 'arp',
     async act({ shop, primary }) {
-      raiseLevel(shop)
+      openGuardPorts(shop)
       while (!primary.guard.files.order?.usesGrants) await shop.wait(0.1)
       primary.killAgent()
       primary.isArpFiltered = true
-    },
-  },
-  /** Below the level, the primary may return to a release that keeps its record but knows no grants. */
-  rollback: {
-    result: { copied: 'continues' },
-    shapes: pair,
-    lease: 'arp',
-    act({ primary }) {
-      const { files } = primary.guard
-      primary.killAgent()
-      files.writeOrder({ ...files.order!, peers: undefined, usesGrants: undefined })
-    },
-  },
-  'restored-without-quorum': {
-    result: { copied: 'continues' },
-    shapes: pair,
-    act({ shop, primary, standby }) {
-      shop.setLine(false)
-      shop.world.random.pick([primary, standby]).killAgent()
-      for (const server of shop.servers) server.featureLevel = siteLogLevel
-    },
-  },
-  'restored-to-lower-level': {
-    result: { copied: 'continues' },
-    async act({ shop, primary }) {
-      for (const server of [shop.office, ...shop.servers]) server.featureLevel = siteLogLevel
-      await shop.wait(5)
-      primary.killAgent()
     },
   },
 }

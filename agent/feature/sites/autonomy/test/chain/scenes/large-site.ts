@@ -29,10 +29,9 @@ async function quietPrimary(shop: Shop): Promise<void> {
 }
 
 /** The next agent replaces the guard, as after an upgrade or a rollback. */
-function changeRelease(server: Server): void {
+function replaceAgent(server: Server): void {
   const { agent, guard } = server
   server.killAgent()
-  server.isOldRelease = !server.isOldRelease
   if (guard.files.stored.guard) guard.files.stored.guard.isAlive = false
   if (agent) server.start()
 }
@@ -82,7 +81,7 @@ export const largeSiteScenes: Record<string, Scene> = {
       const fences = () => servers.reduce((sum, { liftedFences }) => sum + liftedFences.size, 0)
       const before = fences()
       for (const server of [...servers, ...servers]) {
-        changeRelease(server)
+        replaceAgent(server)
         await shop.wait(5, 10)
       }
       if (fences() > before) world.fail('no needless fence', `${fences() - before} were begun`)
@@ -90,7 +89,7 @@ export const largeSiteScenes: Record<string, Scene> = {
   },
 }
 
-/** Any faults, while servers change their release, and leave and join the site around the size at which guards become quiet. */
+/** Any faults, while servers are upgraded, and leave and join the site around the size at which guards become quiet. */
 export const randomLargeSite: History = {
   shapes: { thirdVote: ['third server'], size: [6, 6, 7, 9] },
   async run(shop) {
@@ -104,7 +103,7 @@ export const randomLargeSite: History = {
     if (random.chance(0.7)) await quietPrimary(shop)
     const spare = shop.servers.findLast((server) => server.images.size === 0 && !votersOf(shop).includes(server))!
     for (let step = random.integer(2, 8); step > 0; step--) {
-      if (random.chance(0.4)) changeRelease(random.pick(shop.servers))
+      if (random.chance(0.4)) replaceAgent(random.pick(shop.servers))
       if (random.chance(0.3) && spare.images.size === 0) await moveTo(random.pick(['shop', 'elsewhere']), spare)
       await shop.wait(0, 3)
       await anyFault(shop, random.pick([shop.primary, random.pick(shop.servers)]))

@@ -17,6 +17,4 @@ export const stopMutations = [
     file: votes, from: '!arbiter.needsBothAtBoot', to: 'true' },
   { name: "a silent arbiter's pairing is kept overnight", scene: 'night-without-arbiter/copied', violates,
     file: votes, from: 'arbiter?.silentForMs === 0', to: '!!arbiter' },
-  { name: 'the pairing is kept below the feature level', scene: 'level-9-night/mirrored', violates,
-    file: `${shutdown}/volume-shutdown.ts`, from: 'levels.has(guardGrantsLevel)', to: 'levels.has(0)' },
 ]
