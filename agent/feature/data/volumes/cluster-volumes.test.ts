@@ -26,7 +26,7 @@ test("a node reaches another node's trash, and names the nodes that cannot answe
   const listing = await volumes.list()
   expect(listing.unanswered).toMatchObject([
     { node: 's1', reason: 'unreachable' },
-    { node: 's3', reason: 'older-release' },
+    { node: 's3', reason: 'unreachable', message: 'it is still starting' },
   ])
   expect(findTrashed(listing, 'pvc-1').node).toBe('s2')
   expect(() => findTrashed(listing, 'shop/data')).toThrow('specify pvc-1 --node s2')

@@ -57,11 +57,8 @@ export function serveClusterVolumes({ nodeName, tunnels, members, edges, admin }
       const { folders, trash } = await slots.run(() => listOn(node, {}))
       return { volumes: folders.map((one) => ({ ...one, node })), trash: trash.map((one) => ({ ...one, node })) }
     } catch (error) {
-      if (error instanceof UnknownPurposeError)
-        return {
-          unanswered: [{ node, reason: 'older-release', message: 'it runs an older release, which has no trash' }],
-        }
-      return { unanswered: [{ node, reason: 'unreachable', message: (error as Error).message }] }
+      const message = error instanceof UnknownPurposeError ? 'it is still starting' : (error as Error).message
+      return { unanswered: [{ node, reason: 'unreachable', message }] }
     }
   }
   const undeleteOn = route(undeleteCall, async (request) => started(await admin.call(undeleteTrashedCall, request)))

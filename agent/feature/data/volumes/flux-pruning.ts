@@ -1,8 +1,5 @@
 import type { ApiObject } from '../../../../api/object/object.ts'
-import { boundSiteOf } from '../../../../api/object/site.ts'
 import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
-import { namespaces } from '../../../../api/schema/generated/resources.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
 
 const fluxLabel = 'kustomize.toolkit.fluxcd.io/name'
 /** Flux reads it from the stored object, as a label or an annotation. Any value but `disabled` allows pruning. */
@@ -13,15 +10,13 @@ export function isPrunedByDefault(object: ApiObject | undefined): boolean {
   return fluxLabel in labels && !(pruneMark in labels || pruneMark in annotations)
 }
 
-/** Keeps namespaces and PVCs when they are removed from Flux's repository, unless they say otherwise. Without the safeguards, only protected ones are kept. */
+/** Keeps namespaces and PVCs when they are removed from Flux's repository, unless they say otherwise. */
 const fluxPruning: AdmissionPlugin = {
   name: 'ProtectedDataPruning',
-  mutate({ definition: { group, resource }, subresource, object, namespace, view }) {
+  mutate({ definition: { group, resource }, subresource, object }) {
     if (group !== '' || (resource !== 'namespaces' && resource !== 'persistentvolumeclaims')) return
     if (!object || subresource !== '' || !isPrunedByDefault(object)) return
-    const owner = resource === 'namespaces' ? object : view.get(namespaces, '', namespace)?.object
-    if (hasSafeguards(view) || boundSiteOf(owner) !== undefined)
-      object.metadata.annotations = { ...object.metadata.annotations, [pruneMark]: 'disabled' }
+    object.metadata.annotations = { ...object.metadata.annotations, [pruneMark]: 'disabled' }
   },
 }
 

@@ -1,6 +1,5 @@
 export type { ClusterVolumes } from './cluster-volumes.ts'
 export { verifySuccessorsCall } from './control/rpc.ts'
-export { modeChangesUse } from './control/settings.ts'
 export type { Undelete } from './control/undelete.ts'
 export { below, nextData, readAttributes, writeAttributes, writeMetadata } from './convert/file-metadata.ts'
 export { TreeCopy } from './convert/tree-copy.ts'

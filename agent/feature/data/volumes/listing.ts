@@ -6,8 +6,7 @@ import type { DeletedSummary } from './shared/summary.ts'
 export interface VolumeListing {
   volumes: (VolumeFolder & { node: string })[]
   trash: (TrashedVolume & { node: string })[]
-  /** A node of an older release has no trash. */
-  unanswered: { node: string; reason: 'unreachable' | 'older-release'; message: string }[]
+  unanswered: { node: string; reason: 'unreachable'; message: string }[]
 }
 
 export const claimText = ({ owner }: Pick<VolumeFolder, 'owner'>): string =>
@@ -24,7 +23,7 @@ export function findTrashed(listing: VolumeListing, name: string): VolumeListing
   if (!first) throw refusal(`${name} is not in the trash; see skein volumes list`)
   const choices = found.map(({ id, node }) => `${id} --node ${node}`).join(', ')
   if (found.length > 1) throw refusal(`${name} matches several deleted volumes: specify one of ${choices}`)
-  if (first.id !== name && listing.unanswered.some(({ reason }) => reason === 'unreachable'))
+  if (first.id !== name && listing.unanswered.length > 0)
     throw refusal(`another node may also have a deleted volume of ${name}: specify ${choices}`)
   return first
 }

@@ -29,7 +29,7 @@ export const list: Subcommand<RunningNodeFlags & { node?: string; namespace?: st
     })
     if (!ofNode) return listOwnNamespace(given, context)
     const folders = ofNode.folders.filter(({ owner }) => isShown(owner))
-    // The running node may be of an older release than this command.
+    // A node that is still starting serves only its own folders.
     const without =
       (what: string) =>
       (error: unknown): undefined => {

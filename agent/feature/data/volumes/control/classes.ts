@@ -47,12 +47,12 @@ export function mirrorRefusal(primary: string, nodes: Nodes): string | undefined
   return encrypting && `${encrypting.name} runs with --encrypt always, and mirror traffic is not encrypted`
 }
 
-/** The class as it applies to a volume with this primary below feature level 10, where the mode cannot change. */
+/** The class with the mode that a volume with this primary would have now. */
 export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
   return mirrorRefusal(primary, nodes) ? storageClass : withMode(storageClass, 'mirrored')
 }
 
-/** Needs `modeChangesUse`. The volume is a mirror whenever its servers allow that, so their present support does not matter. */
+/** The volume is a mirror whenever its servers allow that, so their present support does not matter. */
 export function withMirrorPreference(volume: ReplicatedVolume): ReplicatedVolume {
   return volume.spec.mode === 'copied' ? { ...volume, spec: { ...volume.spec, prefersMirror: true } } : volume
 }

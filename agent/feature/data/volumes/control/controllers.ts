@@ -10,6 +10,7 @@ import {
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { volumeFailoverController } from '../../../../control/object/failed-over.ts'
 import { siteVolumeContext } from '../../../../control/volume-state/client.ts'
+import type { HolderReports } from '../holder/report.ts'
 import { clearSingleServerMark } from '../site/default-protection.ts'
 import { acknowledgementWatch, forgetAcknowledgedLosses } from './acknowledged-losses.ts'
 import { expand } from './expansion.ts'
@@ -19,14 +20,14 @@ import { reconcilePlacement } from './placement.ts'
 import { provisioner } from './provisioner.ts'
 import { reclaim } from './reclaim.ts'
 import { shareVolume, supportWatch } from './sharing.ts'
-import { type VolumeServices, VolumeView } from './volume-view.ts'
+import { VolumeView } from './volume-view.ts'
 
 type Step = (view: VolumeView, volume: ReplicatedVolume, writer: Writer) => Promise<number | undefined>
 
 /** They are separate, so that a failover never waits behind a request to a slow node about something else. */
-export function createControllers(shared: ControlContext, services: VolumeServices): Runnable {
+export function createControllers(shared: ControlContext, holderReports: HolderReports): Runnable {
   const context = siteVolumeContext(shared)
-  const view = new VolumeView(context, services.holderReports)
+  const view = new VolumeView(context, holderReports)
   const perVolume = (name: string, concurrency: number, step: Step, more: Watch[] = []): ControllerDefinition => ({
     name,
     concurrency,
@@ -43,9 +44,9 @@ export function createControllers(shared: ControlContext, services: VolumeServic
     ...(context.branch
       ? []
       : [
-          provisioner(view, services),
+          provisioner(view),
           // One at a time, because two volumes must not get the same slot.
-          perVolume('volume-sharing', 1, (...step) => shareVolume(...step, services), [supportWatch(view)]),
+          perVolume('volume-sharing', 1, shareVolume, [supportWatch(view)]),
           perVolume('volume-expansion', 1, expand),
           perVolume('volume-single-server', 1, (_, volume) => clearSingleServerMark(context, volume)),
           perVolume('volume-reclaim', 4, reclaim),

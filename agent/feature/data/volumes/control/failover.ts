@@ -87,7 +87,7 @@ export async function reconcileFailover(
   }
   const { unreportedFailovers, ...reported } = status
   if (unreportedFailovers && !view.context.branch) {
-    // Release 0.4.0 does not record what a copy has lost.
+    // An earlier release did not record what a copy had lost.
     const type = modeOf(volume) === 'mirrored' && !status.lostWrites ? 'Normal' : 'Warning'
     for (const message of unreportedFailovers) view.event(writer, volume, type, 'FailedOver', message)
     await writeState(writer, volume, reported)

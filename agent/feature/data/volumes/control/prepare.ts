@@ -8,7 +8,7 @@ import { inUseAnnotation } from './first-use.ts'
 
 const [checks, checkMs] = [60, 250]
 
-/** Has the leader raise the feature level and install the Volume CRD, and waits for that. Callable on any node. */
+/** Has the leader install the Volume CRD, and waits for that. Callable on any node. */
 export async function prepareForVolumes(client: Client, className: string): Promise<void> {
   const crds = client.resource(customresourcedefinitions)
   const isReady = async (): Promise<boolean> =>
@@ -23,7 +23,5 @@ export async function prepareForVolumes(client: Client, className: string): Prom
     await new Promise((resolve) => setTimeout(resolve, checkMs))
   await annotate(null)
   if (await isReady()) return
-  throw new AdminRefusal(
-    `copied and mirrored volumes need this release on every node: kubectl describe storageclass ${className} names the nodes to upgrade`,
-  )
+  throw new AdminRefusal('the leader has not installed the Volume CRD yet: check skein status, and try again')
 }

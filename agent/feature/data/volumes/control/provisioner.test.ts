@@ -3,7 +3,6 @@ import { siteLabel } from '../../../../../api/object/site.ts'
 import { replicatedVolumes, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
-  events,
   namespaces,
   nodes,
   persistentvolumeclaims,
@@ -15,17 +14,10 @@ import { gibibyte, VolumeScene } from './test/scene.ts'
 let scene: VolumeScene
 afterEach(() => scene.stop())
 
-test('the first PVC waits for the upgrade, then gets a volume that can grow', async () => {
+test('the first PVC installs the CRD, and gets a volume that can grow', async () => {
   scene = await VolumeScene.start()
-  scene.upgrade = 'upgrade node-2'
-  await scene.run('copied')
-  expect(await scene.events()).toContain('ProvisioningFailed: upgrade node-2')
   expect((await scene.of(customresourcedefinitions).list()).items).toEqual([])
-  await scene.pass(120)
-  const { items } = await scene.of(events).list()
-  expect(items.find(({ reason }) => reason === 'ProvisioningFailed')?.count).toBe(2)
-  scene.upgrade = undefined
-  await scene.pass(45)
+  await scene.run('copied')
   expect(await scene.podNode()).toBe('node-0')
   expect((await scene.volume()).status).toEqual({
     epoch: 1,
@@ -107,19 +99,6 @@ test('a protected volume is not mirrored to a server that encrypts its traffic o
   await scene.pass(10)
   expect((await scene.volume()).status.mirror).toBeUndefined()
   expect(await scene.events()).toContain('node-1 runs with --encrypt always')
-})
-
-test('a cluster that cannot change modes yet chooses the mode once, but a new binding waits for the level', async () => {
-  scene = await VolumeScene.start(['a', 'a'])
-  scene.modeChangesUpgrade = 'upgrade node-1'
-  await scene.run('skein-protected')
-  const { mode, prefersMirror } = (await scene.volume()).spec
-  expect([mode, prefersMirror]).toEqual(['mirrored', undefined])
-  await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })
-  await scene.run('skein-protected', ['uploads'], {}, 'files')
-  scene.modeChangesUpgrade = undefined
-  await scene.pass(10)
-  expect((await scene.volume('uploads')).spec).toMatchObject({ mode: 'copied', prefersMirror: true })
 })
 
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {

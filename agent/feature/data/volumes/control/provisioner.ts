@@ -37,12 +37,10 @@ import { withPrimary } from '../decision/primary-change.ts'
 import { wantsShare } from '../decision/sharing.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import { classOn, mirrorRefusal, prefersMirror, withMirrorPreference } from './classes.ts'
+import { mirrorRefusal, prefersMirror, withMirrorPreference } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { readClass } from './parameters.ts'
-import { modeChangesUse } from './settings.ts'
 import { sharingObstacle } from './sharing.ts'
-import type { VolumeServices } from './volume-view.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
@@ -54,8 +52,7 @@ interface Request {
   storageClass: StorageClass
 }
 
-export function provisioner(view: VolumeView, services: VolumeServices): ControllerDefinition {
-  const { raiseLevel } = services
+export function provisioner(view: VolumeView): ControllerDefinition {
   const { informers } = view.context
   const claims = informers.of(persistentvolumeclaims)
   const isOpen = (claim: PersistentVolumeClaim): boolean =>
@@ -84,15 +81,7 @@ export function provisioner(view: VolumeView, services: VolumeServices): Control
       if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
       const name = `pvc-${uidOf(claim)}`
       const volume = view.volumes.get(name)
-      if (volume) return finish(request, volume, services)
-      // The installer reports the nodes to upgrade.
-      if (await raiseLevel()) return retryMs
-      if (!prefersMirror(storageClass)) return create(request, name, false)
-      const obstacle = await raiseLevel(modeChangesUse)
-      // A new binding raises the level before its site log opens. Until then, the obstacle may be a passing one.
-      const site = boundSiteOf(informers.of(namespaces).get(namespaceOf(claim)))
-      if (obstacle && site && !view.context.siteLogs?.of(site)) return fail(request, obstacle) ?? retryMs
-      return create(request, name, !obstacle)
+      return volume ? finish(request, volume) : create(request, name)
     },
   }
 }
@@ -139,16 +128,16 @@ function explainWait(request: Request): number | undefined {
   return fail(request, `${problem}. For a volume without a replica, create the PVC with the class local-path`)
 }
 
-async function create(request: Request, name: string, changesMode: boolean): Promise<number | undefined> {
+async function create(request: Request, name: string): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const resolved = await resolveDataSource(view.context.client, claim)
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
   const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
   if (!primary) return retryMs
   const facts = view.nodes()
-  const volume = changesMode
-    ? withMirrorPreference(volumeFor(claim, storageClass, name, primary, resolved.source))
-    : volumeFor(claim, classOn(storageClass, primary, facts), name, primary, resolved.source)
+  const changesMode = prefersMirror(storageClass)
+  const fixed = volumeFor(claim, storageClass, name, primary, resolved.source)
+  const volume = changesMode ? withMirrorPreference(fixed) : fixed
   await writer.create(replicatedVolumes, {
     ...withSingleServerMark(view.context, volume, claim),
     status: { ...volume.status, provisioning: true },
@@ -159,9 +148,9 @@ async function create(request: Request, name: string, changesMode: boolean): Pro
     'Provisioning',
     `Creating the ${changesMode ? 'protected' : volume.spec.mode} volume ${name} on ${primary}`,
   )
-  const refusal = prefersMirror(storageClass) && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
+  const refusal = changesMode && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
   // A second server that has yet to arrive or to report may still become the mirror.
-  if (refusal && !(changesMode && facts.get(primary)?.modes.includes('mirrored') && isUndecided(view, primary)))
+  if (refusal && !(facts.get(primary)?.modes.includes('mirrored') && isUndecided(view, primary)))
     writer.event(
       claim,
       'Normal',
@@ -177,17 +166,13 @@ function isUndecided(view: VolumeView, primary: string): boolean {
   return !isSupportKnown(view, site) || !facts.values().some((node) => node.site === site && node.name !== primary)
 }
 
-async function finish(
-  request: Request,
-  volume: ReplicatedVolume,
-  services: VolumeServices,
-): Promise<number | undefined> {
+async function finish(request: Request, volume: ReplicatedVolume): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const { status } = volume
   if (!status.provisioning || status.trashedAt || view.persistentVolumeOf(volume)) return undefined
   if (status.populated) {
     if (wantsShare(volume, claim) && !volume.spec.share) {
-      const obstacle = await sharingObstacle(view, volume, services)
+      const obstacle = sharingObstacle(view, volume)
       // No pod may mount the volume before it is shared.
       if (!obstacle) return retryMs
       writer.event(claim, 'Warning', 'SingleNodeAccess', `All pods that use this PVC run on the same node: ${obstacle}`)

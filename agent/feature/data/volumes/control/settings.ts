@@ -8,18 +8,8 @@ import {
 } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumeclaims, storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
-import {
-  guardGrantsLevel,
-  replicatedVolumesLevel,
-  sharedVolumesLevel,
-} from '../../../../../mesh/log/codec/feature-level.ts'
 import { invalidValue, metadataSettings } from '../../../../framework/settings-checks.ts'
-import {
-  type Declaration,
-  type DeclaredCrds,
-  levelUse,
-  settingsOfKind,
-} from '../../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, settingsOfKind } from '../../../../framework/state/declaration.ts'
 
 export const volumeCrds: DeclaredCrds = {
   kind: 'crds',
@@ -27,10 +17,6 @@ export const volumeCrds: DeclaredCrds = {
   load: () => import('./crd.ts'),
   installedBy: 'The first copied or mirrored volume',
 }
-
-export const replicatedVolumesUse = levelUse(replicatedVolumesLevel, 'a copied or mirrored volume')
-export const modeChangesUse = levelUse(guardGrantsLevel, 'a volume that changes between a copy and a mirror')
-export const sharedVolumesUse = levelUse(sharedVolumesLevel, 'a volume that is shared between nodes')
 
 const builtInClassNames = ['local-path', 'copied', 'mirrored', protectedClassName]
 
@@ -40,9 +26,6 @@ export function state(): Declaration[] {
     return problems.map(({ field, value, message }) => invalidValue(field, value, message))
   }
   return [
-    replicatedVolumesUse,
-    modeChangesUse,
-    sharedVolumesUse,
     volumeCrds,
     metadataSettings([persistentvolumeclaims], 'annotations', {
       [sharedAnnotation]: (value) => (['true', 'false'].includes(value) ? [] : ['expected "true" or "false"']),

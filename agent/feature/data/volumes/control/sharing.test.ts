@@ -70,12 +70,12 @@ test('a drain moves the volume, and a cordon does not', async () => {
   expect(await hosts()).toEqual(['node-1'])
 })
 
-test('beside an earlier release a volume stays on one node, and is shared only when its pods have stopped', async () => {
+test('on a primary without NFS a volume stays on one node, and is shared only when its pods have stopped', async () => {
   await start()
-  scene.modeChangesUpgrade = 'upgrade node-2'
+  await scene.setRoom('node-0', 100)
   await deploy()
-  expect(await scene.events()).toContain('run on the same node: upgrade node-2')
-  scene.modeChangesUpgrade = undefined
+  expect(await scene.events()).toContain('run on the same node: node-0 does not support shared volumes')
+  await scene.setRoom('node-0', 100, true)
   await scene.pass(70)
   expect([(await scene.volume()).spec.share, await hosts()]).toEqual([undefined, ['node-0']])
   await restartAfter(10)

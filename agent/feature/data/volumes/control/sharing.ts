@@ -7,31 +7,24 @@ import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
 import { freeShareSlot, lacksSlot, lacksSupport, wantsShare } from '../decision/sharing.ts'
-import { sharedVolumesUse } from './settings.ts'
-import type { VolumeServices, VolumeView } from './volume-view.ts'
+import type { VolumeView } from './volume-view.ts'
 
-/** Neither an upgrade of another node nor a freed slot queues the volume. */
+/** A freed slot does not queue the volume. */
 const retryMs = 60_000
 
 function isSupported({ context }: VolumeView, { status }: ReplicatedVolume): boolean {
   return volumeSupportOf(context.informers.of(nodes).get(status.primary) ?? {}).shares === true
 }
 
-/** Raises the feature level if nothing else is in the way. */
-export async function sharingObstacle(
-  view: VolumeView,
-  volume: ReplicatedVolume,
-  { raiseLevel }: VolumeServices,
-): Promise<string | undefined> {
+export function sharingObstacle(view: VolumeView, volume: ReplicatedVolume): string | undefined {
   if (!isSupported(view, volume)) return lacksSupport(volume.status.primary)
-  return freeShareSlot(view.volumes.list()) === undefined ? lacksSlot : raiseLevel(sharedVolumesUse)
+  return freeShareSlot(view.volumes.list()) === undefined ? lacksSlot : undefined
 }
 
 export async function shareVolume(
   view: VolumeView,
   volume: ReplicatedVolume,
   writer: Writer,
-  services: VolumeServices,
 ): Promise<number | undefined> {
   const [claim, { status }, { share, ...spec }] = [view.claimOf(volume), volume, volume.spec]
   if (!claim || status.trashedAt) return undefined
@@ -46,8 +39,8 @@ export async function shareVolume(
   // A pod that names its node has it before the PVC is bound, and can mount nothing until then.
   const mayBeMounted = claim.spec?.volumeName && view.podsOf(volume).some((pod) => pod.spec?.nodeName)
   if (mayBeMounted || !isSupported(view, volume)) return undefined
-  if (await sharingObstacle(view, volume, services)) return retryMs
-  const slot = freeShareSlot(view.volumes.list())!
+  const slot = freeShareSlot(view.volumes.list())
+  if (slot === undefined) return retryMs
   await writer.update(replicatedVolumes, { ...volume, spec: { ...spec, share: { slot } } })
   writer.event(claim, 'Normal', 'Shared', "Pods on all servers of the volume's site can use it")
   return undefined

@@ -1,6 +1,5 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
-import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import { nodeDataCall } from '../../../../cluster/rpc.ts'
 import { whenServed } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
@@ -9,23 +8,18 @@ import type { Started } from '../../../../framework/feature.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { volumeControllers } from './first-use.ts'
 import { verifySuccessorsCall } from './rpc.ts'
-import { replicatedVolumesUse } from './settings.ts'
 
 interface Needs {
-  cluster: { levels: LevelGate }
   localApi: LocalApi
   holderReports: HolderReports
 }
 
 export async function start({
-  cluster,
   localApi,
   holderReports,
 }: Needs): Promise<Started<{ volumeControllers: ControllerFactory[]; branchVolumeControllers: ControllerFactory }>> {
-  const raiseLevel = (use = replicatedVolumesUse) => cluster.levels.tryRaise(use)
-  const services = { holderReports, raiseLevel }
   const branchVolumeControllers = whenServed([replicatedVolumes], async (context) =>
-    (await import('./controllers.ts')).createControllers(context, services),
+    (await import('./controllers.ts')).createControllers(context, holderReports),
   )
   const check =
     (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
@@ -36,7 +30,7 @@ export async function start({
         : (await import('./node-removal.ts'))[step](name, volumes, holderReports, onlyMovable)
     }
   return {
-    gives: { volumeControllers: volumeControllers(services), branchVolumeControllers },
+    gives: { volumeControllers: volumeControllers(holderReports), branchVolumeControllers },
     admin: [handle(nodeDataCall, check('dataOnlyOn')), handle(verifySuccessorsCall, check('unverifiedSuccessors'))],
   }
 }

@@ -30,18 +30,10 @@ import { keyFor, keyOf, nameOf, namespaceOf, uidOf } from '../../../../control/o
 import { isFinished } from '../../../../control/object/pod.ts'
 import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
-import type { LevelUse } from '../../../../framework/state/declaration.ts'
 import type { Nodes } from '../decision/node-facts.ts'
 import { setOf } from '../decision/volume-set.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { boundFactsOf, factsOf, nodesOf } from './node-view.ts'
-
-/** What the controllers need of the node, beside the API. */
-export interface VolumeServices {
-  holderReports: HolderReports
-  /** Raises the feature level, by default to that of replicated volumes, or returns what prevents that and what to do. */
-  raiseLevel(use?: LevelUse): Promise<string | undefined>
-}
 
 const byClaim = 'claim'
 export const claimKeyOf = ({ spec: { claim } }: ReplicatedVolume): string => keyFor(claim.namespace, claim.name)

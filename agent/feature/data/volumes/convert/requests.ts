@@ -213,9 +213,7 @@ async function* forward(
   try {
     yield* convertStream.ask(peers.tunnels, member.key, request, signal)
   } catch (error) {
-    const isOlder = error instanceof UnknownPurposeError
-    throw new Error(
-      `${node}: ${isOlder ? 'this node is still starting, or needs an upgrade' : (error as Error).message}`,
-    )
+    const isStarting = error instanceof UnknownPurposeError
+    throw new Error(`${node}: ${isStarting ? 'this node is still starting' : (error as Error).message}`)
   }
 }

@@ -34,7 +34,7 @@ export interface Inventory {
   /** The versions from which it may be promoted, oldest first. */
   candidates: Version[]
   spooled?: SpooledPart
-  /** Its disk tolerates more copies than the interval asks for. Release 0.4, which writes more for each, never says so. */
+  /** Its disk tolerates more copies than the interval asks for. */
   takesEarlyCopies?: boolean
 }
 

@@ -67,7 +67,7 @@ function isAncestor({ version: one }: Place, { version: other }: Place): boolean
   return writer && other.lineage ? descendsFrom(other.lineage, { writer, sequence }) : isEarlier(one, other)
 }
 
-/** Counters can repeat, but a node of release 0.3 reports nothing else. */
+/** Counters can repeat, so they decide only for a version without a writer, such as `noVersion`. */
 const isEarlier = (one: PlaceVersion, other: PlaceVersion): boolean =>
   (one.epoch - other.epoch || one.sequence - other.sequence) <= 0
 

@@ -7,7 +7,7 @@ export type Lineage = Record<string, number>
 export interface Version {
   /** Unique. Also the name of the subvolume, on every node. */
   name: string
-  /** The name of its predecessor. Absent for the first version, and in those of release 0.3. */
+  /** The name of its predecessor. Absent for the first version, and in those of an earlier release. */
   parent?: string
   epoch: number
   /** One more than that of its predecessor, also across epochs. */
@@ -15,7 +15,7 @@ export interface Version {
   /** By the writer's clock. The versions of one set have the same time. */
   takenAtMs: number
   /**
-   * EPOCH/NODE/RUN, or EPOCH/NODE in release 0.3. Epochs repeat after a restore of the cluster, and sequence numbers after that of a
+   * EPOCH/NODE/RUN, or EPOCH/NODE in an earlier release. Epochs repeat after a restore of the cluster, and sequence numbers after that of a
    * disk. RUN is random and never stored for reuse, so no writer uses a sequence number twice.
    */
   writer: string

@@ -21,7 +21,7 @@ export function nextMove(state: VolumeState, spec: VolumeSpec, nodes: Nodes, dem
   const { handover } = state
   const mode = modeOf({ spec, status: state })
   if (handover?.shutdownOf) {
-    // The primary or a failover ends it. But a primary that has booted into an earlier release does not know that.
+    // The primary or a failover ends it. This covers a primary that has booted again and has not ended it.
     const primary = nodes.get(state.primary)
     return canTakePart(primary) && primary.bootId !== handover.shutdownOf ? cancelHandover(state) : undefined
   }

@@ -55,7 +55,7 @@ export interface BlockLayer {
   readonly progress: 'none' | 'connected' | 'complete'
   /** The primary has kept making offers for minutes, and none has led to a connection. */
   readonly isBlocked?: boolean
-  /** Whether this host cannot provide the device. Always false below feature level 10, at which a volume waits for DRBD. */
+  /** Whether this host cannot provide the device. */
   isMissing(): Promise<boolean>
   /**
    * Turns the unmounted image into a plain one. A primary first gives up its peer, or throws. Another node changes nothing and

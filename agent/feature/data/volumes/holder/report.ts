@@ -5,7 +5,7 @@ export type { HolderReport }
 export interface HolderReports {
   /**
    * Rejects if the node does not answer. Without `volume`, all of the node's images.
-   * @param verifies starts a scrub of the volume, unless one has ended recently. Release 0.3 ignores it.
+   * @param verifies starts a scrub of the volume, unless one has ended recently.
    */
   ask(node: string, volume?: string, verifies?: boolean): Promise<HolderReport[]>
 }

@@ -1,5 +1,5 @@
 /**
- * After `skein snapshot restore` or `skein recover`, a Volume may be older than its images. Nothing is deleted because of
+ * After `skein backup restore` or `skein recover`, a Volume may be older than its images. Nothing is deleted because of
  * such a Volume until the holder has corrected it from its disk. decisions.ts does the same for the epoch.
  */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
@@ -18,7 +18,7 @@ export function timelineNote({ isRestored, parts, volume }: HeldState): Partial<
   return isRestored ? { hasUncheckedSnapshots: true } : { timeline: parts.timeline, trashedAt: volume.status.trashedAt }
 }
 
-/** An image of release 0.3 has no `logId`, and notices only a restore of the cluster. */
+/** An image of an earlier release has no `logId`, and notices only a restore of the cluster. */
 export function logNote({ isRestored, record, parts: { logId }, volume }: HeldState): Partial<ImageRecord> {
   const hasChanged = record?.logId === undefined ? isRestored : record.logId !== logId
   return { logId, ...(hasChanged && { uncheckedEpoch: volume.status.epoch }) }

@@ -1,7 +1,6 @@
 /** Connects mirrored volumes to the node. Nothing is loaded, unpacked or started until the node holds one. */
 import { networkInterfaces } from 'node:os'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
-import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { peerOf } from '../../../../network/inter-node/peer.ts'
 import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.ts'
 import { type DrbdPrograms, unpackDrbd } from '../../../../payload/drbd-programs.ts'
@@ -43,7 +42,7 @@ export function startMirrors(context: HolderContext): HolderPlugin {
     name: nodeName,
     images,
     deviceOf: async (image) => new Drbd(await mutex.run('host', prepare), await image.attach(), image.directory),
-    lacksDrbd: async () => context.node.cluster.levels.has(guardGrantsLevel) && !(await tryLoadModule()),
+    lacksDrbd: async () => !(await tryLoadModule()),
     readMetadata,
     async ask(to, volume, message) {
       const member = peers.members().find(({ name }) => name === to)

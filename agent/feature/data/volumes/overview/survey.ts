@@ -124,7 +124,7 @@ async function askNodes(sources: Sources, nodes: string[]): Promise<Responses> {
     sources.clusterVolumes.list(nodes),
     ...nodes.filter((node) => !sources.isEdge(node)).map((node) => slots.run(() => ask(node))),
   ])
-  for (const { node, reason } of listing.unanswered) if (reason === 'unreachable') responses.silent.add(node)
+  for (const { node } of listing.unanswered) responses.silent.add(node)
   return { ...responses, listing }
 }
 

@@ -79,7 +79,7 @@ async function findDeleted(
   const choices = [...volumes.map(nameOf), ...others.map((one) => `${one.id} --node ${one.node}`)]
   if (choices.length > 1)
     throw new AdminRefusal(`${name} matches several deleted volumes: specify one of ${choices.join(', ')}`)
-  if (listing.unanswered.some(({ reason }) => reason === 'unreachable'))
+  if (listing.unanswered.length > 0)
     throw new AdminRefusal(
       `a node that does not respond may also have a deleted volume of ${name}: specify ${found.id}`,
     )

@@ -23,7 +23,7 @@ export interface Place {
   lossSeconds?: number
 }
 
-/** The optional fields are absent if the node runs release 0.3. See decision/lineage.ts. */
+/** An image that has no version yet lacks the optional fields. See decision/lineage.ts. */
 export interface PlaceVersion {
   epoch: number
   sequence: number

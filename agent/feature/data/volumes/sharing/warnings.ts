@@ -33,12 +33,11 @@ export const volumeNotShared = defineWarning(
       obstacle && 'correct that cause',
       code === 'folder' && `run skein volumes convert ${namespace}/${name} --class mirrored`,
       code !== 'requested' && `run kubectl annotate pvc ${name} -n ${namespace} skein.local/shared=true`,
-      code === 'requested' && !obstacle && 'upgrade all nodes to this release',
-    ]
+    ].filter(Boolean)
     return {
       object: `${namespace}/${name}`,
       text: `the PVC ${namespace}/${name} asks for several servers, but all its pods run on one${obstacle ? `, because ${obstacle}` : ''}`,
-      remedy: `${steps.filter(Boolean).join(', ')}, and then stop all its pods once`,
+      remedy: `${steps.length > 0 ? `${steps.join(', ')}, and then ` : ''}stop all its pods once`,
     }
   },
 )

@@ -97,7 +97,7 @@ export async function runShutdown(steps: ShutdownSteps, time: ShutdownTime): Pro
       abandoned.abort()
     }
   }
-  // A node that is silent, or of an earlier release, may be stopping too.
+  // A silent node may be stopping too.
   const ask = (node: string): Promise<StopState | undefined> =>
     within(Math.min(shareMs, stopStateCall.timeoutMs), steps.ask(node), () => new Error('late')).catch(() => undefined)
   const states = new Map(await Promise.all(steps.neighbours.map(async (node) => [node, await ask(node)] as const)))

@@ -15,7 +15,6 @@ import type {
   Pod,
 } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
-import { guardGrantsLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { isReady } from '../../../../control/object/pod.ts'
 import { isMachineStopping } from '../../../../worker/shutdown/inhibitor-lock.ts'
@@ -61,7 +60,7 @@ export class VolumeShutdown {
 
   /** See `VolumeProvider.linger`. */
   async linger(limitMs: number): Promise<void> {
-    if (!this.#hasLevel || this.isShuttingDown) return
+    if (this.isShuttingDown) return
     this.#published = { phase: 'flushing', isReceiving: true }
     await linger(this.#steps(undefined), limitMs)
   }
@@ -69,7 +68,7 @@ export class VolumeShutdown {
   /** See `VolumeProvider.shutDown`. */
   shutDown(time: ShutdownTime, terminated?: Promise<void>): Promise<void> {
     if (this.#sequence) return this.#sequence
-    this.#published = { phase: 'flushing', isReceiving: this.#hasLevel }
+    this.#published = { phase: 'flushing', isReceiving: true }
     this.#primariesBefore = this.#primaries().filter(siteOwnerOf).length
     const clientsStopped = this.#stopShareClients(time, terminated)
     const moved = runShutdown(this.#steps(terminated, clientsStopped), time)
@@ -108,10 +107,6 @@ export class VolumeShutdown {
         .suspend([pod], (podsMs * 2) / 3)
         .catch(({ message }: Error) => log.warn('a shared volume was not unmounted', { error: message }))
     await Promise.all(shareClients?.().map(stop) ?? [])
-  }
-
-  get #hasLevel(): boolean {
-    return this.context.node.cluster.levels.has(guardGrantsLevel)
   }
 
   #volumes(): ReplicatedVolume[] {
@@ -195,7 +190,7 @@ export class VolumeShutdown {
             .filter(siteOwnerOf)
             .flatMap(({ status: { handover } }) => (handover?.shutdownOf ? handover : []))
         const isFlushed = (): boolean => handovers().some(({ flushed }) => flushed)
-        if (!this.#hasLevel || handovers().length === 0) return
+        if (handovers().length === 0) return
         if (!isFlushed() && own?.status.leader) await own.barrier()
         await own?.keepPairing?.(isFlushed())
       },

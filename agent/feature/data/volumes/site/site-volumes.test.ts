@@ -81,7 +81,7 @@ async function openBranch(...members: string[]): Promise<void> {
     site: 'a',
     members: () => new Set(members),
     siteLogs: logs,
-    volumeControllers: (context) => createControllers(context, { holderReports, raiseLevel: async () => undefined }),
+    volumeControllers: (context) => createControllers(context, holderReports),
   })
   await cluster.control.ready()
 }

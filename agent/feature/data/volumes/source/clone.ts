@@ -61,7 +61,7 @@ async function* cloneOn(
     yield* cloneStream.ask(peers.tunnels, member.key, request, signal)
   } catch (error) {
     if (!(error instanceof UnknownPurposeError)) throw error
-    throw new AdminRefusal(`${node} is still starting or runs an older release: add --node ${node}`)
+    throw new AdminRefusal(`${node} is still starting: add --node ${node}`)
   }
 }
 

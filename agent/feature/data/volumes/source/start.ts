@@ -21,7 +21,7 @@ interface Needs {
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Mesh
-  cluster: Pick<SourceContext, 'levels'> & { membership: Membership }
+  cluster: { membership: Membership }
   localApi: LocalApi
   siteLogs: SiteLogs
   running: RunningNode
@@ -47,7 +47,6 @@ export async function start({
     nodeName: assignment.nodeName,
     storage: directory.volumes,
     client: withSiteVolumes(localApi.client('system:skein:volume-sources'), siteLogs),
-    levels: cluster.levels,
     peers: { tunnels: mesh.tunnels, members: () => mesh.roster.members },
     isKnown: (name) => Boolean(cluster.membership.nodeNamed(name) ?? cluster.membership.awaitedNamed(name)),
     possibleHolders: () => possibleHolders(cluster.membership, mesh.consensus.clock.nowMs()),

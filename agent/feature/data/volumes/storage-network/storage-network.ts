@@ -99,7 +99,7 @@ export class StorageNetwork {
     if (!member) throw new Error(`${node} is not a member of the cluster`)
     return invitationCall.ask(tunnels, member.key, { network, publicKey: key.toString('hex') }).catch((error) => {
       if (!(error instanceof UnknownPurposeError)) throw error
-      throw new Error(`${node} cannot use a storage network; it is starting, or needs an upgrade`)
+      throw new Error(`${node} cannot use a storage network yet, because it is starting`)
     })
   }
 

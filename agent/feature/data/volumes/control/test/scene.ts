@@ -33,9 +33,6 @@ export class VolumeScene {
   readonly time = new VirtualTime(1)
   cluster!: SimulatedCluster
   client!: Client
-  /** What keeps the feature level from being raised. */
-  upgrade: string | undefined
-  modeChangesUpgrade: string | undefined
   lagSeconds = 60
   primarySilentMs: number | undefined = 0
   /** By PVC: changes to the report of its copy. */
@@ -72,10 +69,7 @@ export class VolumeScene {
     // The leader loads these at first use, and virtual time would run on while it waits for the disk.
     await Promise.all([import('../controllers.ts'), import('../crd.ts')])
     const scene = new VolumeScene()
-    const featureControllers = volumeControllers({
-      holderReports: scene.holders,
-      raiseLevel: async (use) => (use ? scene.modeChangesUpgrade : scene.upgrade),
-    })
+    const featureControllers = volumeControllers(scene.holders)
     scene.cluster = await SimulatedCluster.start({
       nodes: sites.length,
       clock: scene.time,

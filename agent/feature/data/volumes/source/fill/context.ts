@@ -1,5 +1,4 @@
 import type { Client } from '../../../../../../api/client/client.ts'
-import type { LevelGate } from '../../../../../cluster/level-gate.ts'
 import type { Peers } from '../../../../../framework/peer-rpc.ts'
 import type { Evidence } from '../../decision/inventory.ts'
 import type { HolderReports } from '../../holder/report.ts'
@@ -11,7 +10,6 @@ export interface SourceContext {
   /** The folder of this node's local-path volumes. */
   storage: string
   client: Client
-  levels: Pick<LevelGate, 'require'>
   peers: Pick<Peers, 'tunnels' | 'members'>
   /** Whether the node is a member, or a former member that nobody has given up. */
   isKnown(node: string): boolean
@@ -21,7 +19,7 @@ export interface SourceContext {
     list(nodes: readonly string[]): Promise<{
       volumes: Evidence['folders']
       trash: Evidence['trash']
-      unanswered: { node: string; reason: string }[]
+      unanswered: { node: string }[]
     }>
   }
   fills: Fills

@@ -1,7 +1,6 @@
 import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
-import { UnknownPurposeError } from '../../../../../../mesh/tunnel/refusal.ts'
 import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
 import type { HolderReport } from '../../decision/holder-report.ts'
 import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'
@@ -18,15 +17,15 @@ export async function evidenceFrom(
   const silent = new Set<string>()
   const ask = async (node: string): Promise<HolderReport[]> => {
     if (peers.members().some(({ name }) => name === node))
-      return holders.ask(node).catch((error) => {
-        if (!(error instanceof UnknownPurposeError)) silent.add(node)
+      return holders.ask(node).catch(() => {
+        silent.add(node)
         return []
       })
     if (isKnown(node)) silent.add(node)
     return []
   }
   const [listing, ...reports] = await Promise.all([clusterVolumes.list(asked), ...[...new Set(asked)].map(ask)])
-  for (const { node, reason } of listing.unanswered) if (reason === 'unreachable') silent.add(node)
+  for (const { node } of listing.unanswered) silent.add(node)
   const { volumes: folders, trash } = listing
   return { ...volume, reports: reports.flat(), folders, trash, isAwaited: (node) => silent.has(node) }
 }

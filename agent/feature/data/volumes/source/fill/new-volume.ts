@@ -20,15 +20,12 @@ import type { PersistentVolumeClaim } from '../../../../../../api/schema/generat
 import type { StorageClass } from '../../../../../../api/schema/generated/types/storage-v1.ts'
 import { nameOf } from '../../../../../control/object/meta.ts'
 import { modeOfClass, volumeSupportOf } from '../../../../../control/object/replicated-volume.ts'
-import { AdminRefusal } from '../../../../../framework/admin-rpc.ts'
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
-import { classOn, prefersMirror, withMirrorPreference } from '../../control/classes.ts'
-import { nodesOf } from '../../control/node-view.ts'
+import { prefersMirror, withMirrorPreference } from '../../control/classes.ts'
 import { persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
 import { readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
-import { modeChangesUse } from '../../control/settings.ts'
 import { awaitedOrphan } from '../../shared/awaited-orphan.ts'
 import type { SourceContext } from './context.ts'
 
@@ -47,7 +44,7 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
 
 /** Prepares the cluster for volumes of the class, and returns the Volume that the PVC gets on this node. */
 export async function preparedVolume(
-  { client, nodeName, levels }: SourceContext,
+  { client, nodeName }: SourceContext,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   name: string,
@@ -55,15 +52,7 @@ export async function preparedVolume(
 ): Promise<ReplicatedVolume> {
   await prepareForVolumes(client, nameOf(storageClass))
   const volume = volumeFor(claim, storageClass, name, nodeName, source)
-  if (!prefersMirror(storageClass)) return volume
-  try {
-    await levels.require(modeChangesUse)
-    return withMirrorPreference(volume)
-  } catch (error) {
-    if (!(error instanceof AdminRefusal)) throw error
-    const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
-    return volumeFor(claim, classOn(storageClass, nodeName, nodesOf(items, Date.now())), name, nodeName, source)
-  }
+  return prefersMirror(storageClass) ? withMirrorPreference(volume) : volume
 }
 
 export async function checkSupport(
