@@ -3,8 +3,6 @@ import { defaultLostAfter, sites, witnessPattern } from '../../../../api/object/
 import type { CustomResourceDefinition } from '../../../../api/schema/generated/types/apiextensions-v1.ts'
 import { crdNameOf } from '../../../control/controller-runtime/built-in-crd.ts'
 
-const addresses = { type: 'array', maxItems: 8, items: { type: 'string', format: 'ipv4' } }
-
 const spec = {
   home: { type: 'boolean', description: 'The site gets as many voters as it can hold.' },
   protectsNamespaces: {
@@ -18,11 +16,12 @@ const spec = {
   },
   lost: { type: 'boolean', description: 'The site is given up. Cleared when it is heard again.' },
   arpTargets: {
-    ...addresses,
+    type: 'array',
+    maxItems: 8,
+    items: { type: 'string', format: 'ipv4' },
     description:
       "Addresses of devices on the site's network. An ARP reply shows a node that its own cable works. They do not vote.",
   },
-  witnesses: { ...addresses, description: 'The earlier name of arpTargets. For the third vote, see witness.' },
   tieBreaker: {
     type: 'string',
     enum: ['router'],
@@ -85,5 +84,5 @@ export const siteCrd: CustomResourceDefinition = {
   },
 }
 
-export const revision = 6
+export const revision = 7
 export const crds = [siteCrd]
