@@ -72,7 +72,7 @@ test('skein protect converts a running application, which is backed up and fails
     console.log(await remote('protect', 'retail', '--yes'))
     const again: { steps: string[]; report: SiteReport } = JSON.parse(await remote('protect', 'retail', '-o', 'json'))
     expect(again.steps).toEqual([])
-    expect(again.report.predictions!.filter(({ node }) => node === nodeName)).toMatchObject([
+    expect(again.report.predictions.filter(({ node }) => node === nodeName)).toMatchObject([
       { failure: 'death', outcome: 'recovers' },
       { failure: 'death-during-cut', outcome: 'stops', code: 'no-third-vote' },
     ])

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { admissionPlugins } from '../../agent/feature/sites/site-deployment/admission.ts'
 import { fates } from '../../agent/feature/sites/site-deployment/test/objects.ts'
-import { anyLevel, StackCluster } from '../../agent/feature/sites/site-deployment/test/stack-cluster.ts'
+import { StackCluster } from '../../agent/feature/sites/site-deployment/test/stack-cluster.ts'
 import { openClients, requireClients } from '../../agent/payload/client-programs.ts'
 import { isReason } from '../../api/object/api-error.ts'
 import { configmaps, pods, secrets } from '../../api/schema/generated/resources.ts'
@@ -27,7 +27,7 @@ export async function startStackScene(siteCount: number) {
     },
   })
   const server = await startTestServer({}, t.cluster.store)
-  for (const plugin of admissionPlugins(server.api.registry, anyLevel)) server.api.registry.admission.add(plugin)
+  for (const plugin of admissionPlugins(server.api.registry)) server.api.registry.admission.add(plugin)
   const programs = await openClients(requireClients(), [join(server.directory, 'programs')])
 
   async function runHelm(pod: Pod): Promise<void> {

@@ -69,7 +69,7 @@ export const samples: Record<string, object[]> = {
     tls: { options: { name: 'NAME' } },
     routes: [{ match: 'Host(`n0.traefik.NAME.test`)', middlewares: [{ name: 'NAME' }], services: [backend] }],
   }),
-  Site: specs({ values: { n0: 'a' }, arpTargets: ['10.9.0.1'], witnesses: ['10.9.0.1'] }),
+  Site: specs({ values: { n0: 'a' }, arpTargets: ['10.9.0.1'] }),
   SiteDeployment: specs({
     replicas: 0,
     siteSelector: selector,

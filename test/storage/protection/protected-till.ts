@@ -89,7 +89,7 @@ export class ProtectedTill extends LanTill {
       assert.deepEqual(report.standby, [])
       return true
     })
-    return report.predictions!.find(({ failure, node }) => failure === 'death' && node === this.customers.last.node)!
+    return report.predictions.find(({ failure, node }) => failure === 'death' && node === this.customers.last.node)!
   }
 
   /** The part of `untilProtected` that also works with release 0.4.0. */

@@ -6,7 +6,6 @@ import type { Started } from '../../../framework/feature.ts'
 import { createInformerOnUse } from '../../../framework/lifecycle/informer-on-use.ts'
 import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
-import { AutonomyLevel } from './node/level.ts'
 import type { Needs } from './node/needs.ts'
 import type { SiteBranch } from './node/site-branch.ts'
 import type { AutonomyStatus } from './node/status.ts'
@@ -19,7 +18,7 @@ const hasLabel = ({ metadata }: KubernetesObject): boolean => metadata?.labels?.
 
 /** The code for branches is loaded only once a namespace is autonomous, or if this node has had a branch. */
 export async function start(node: Needs): Promise<Started> {
-  const { mesh, localApi } = node
+  const { localApi } = node
   const log = node.log.child('branch')
   const informer = createInformerOnUse(localApi.registry, localApi.client('system:skein:autonomy'), namespaces, {
     matches: (namespace) => isAutonomous(namespace) || hasLabel(namespace),
@@ -30,8 +29,8 @@ export async function start(node: Needs): Promise<Started> {
   let startError: string | undefined
   const loader = new Reconciler({
     async reconcile() {
-      if (branch === undefined && (level.isEnabled || existsSync(node.directory.branch))) {
-        const loaded = new (await import('./node/site-branch.ts')).SiteBranch(node, () => level.isEnabled)
+      if (branch === undefined && (isWanted() || existsSync(node.directory.branch))) {
+        const loaded = new (await import('./node/site-branch.ts')).SiteBranch(node, isWanted)
         await loaded.start()
         branch = loaded
       }
@@ -44,14 +43,7 @@ export async function start(node: Needs): Promise<Started> {
     },
     retry: { firstMs: 1000, maxMs: 60_000 },
   })
-  const level: AutonomyLevel = new AutonomyLevel({
-    levels: node.cluster.levels,
-    isLeader: () => mesh.consensus.status.role === 'leader',
-    isWanted,
-    changed: () => loader.wake(),
-    log,
-  })
-  const wake = () => level.reconciler.wake()
+  const wake = (): void => loader.wake()
   informer.addHandler({ added: wake, updated: wake, deleted: wake })
   await informer.synced()
   await loader.runNow()
@@ -66,17 +58,16 @@ export async function start(node: Needs): Promise<Started> {
   const state = (): AutonomyStatus['state'] => {
     if (branch?.report) return 'branch'
     if (!isWanted()) return 'off'
-    return branch && level.isEnabled ? 'connected' : 'waiting'
+    return branch ? 'connected' : 'waiting'
   }
   return {
-    runnables: [level.reconciler, loader].map((reconciler) => ({ runsOn: 'every-node', reconciler })),
+    runnables: [{ runsOn: 'every-node', reconciler: loader }],
     async stop() {
       informer.stop()
       await Promise.all([workloads.stop(), branch?.stop()])
     },
     status: () => ({ autonomy: { state: state(), port: node.options.sitePort, branch: branch?.report } }),
     warnings: () => [
-      ...level.warnings,
       ...workloads.failure.warnings,
       ...(startError === undefined ? (branch?.warnings ?? []) : [branchFailing(startError)]),
       ...informer

@@ -1,14 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { closeMemoryApi, type MemoryApi, openMemoryApi } from '../../../../api/local/test/memory-api.ts'
-import { configmaps, namespaces, nodes, pods, serviceaccounts } from '../../../../api/schema/generated/resources.ts'
+import { nodes, pods, serviceaccounts } from '../../../../api/schema/generated/resources.ts'
 import { admissionPlugins } from './forced-deletion.ts'
 
-const usual = { user: 'system:admin', ready: 'Unknown', kind: 'StatefulSet', taint: 'other', enabled: 'true', grace: 0 }
+const usual = { user: 'system:admin', ready: 'Unknown', kind: 'StatefulSet', taint: 'other', grace: 0 }
 let api: MemoryApi
 beforeEach(async () => {
   api = await openMemoryApi()
   for (const plugin of admissionPlugins()) api.api.registry.admission.add(plugin)
-  await api.client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
   await api.client.resource(serviceaccounts, 'default').create({ metadata: { name: 'default' } })
 })
 afterEach(() => closeMemoryApi(api))
@@ -20,16 +19,12 @@ test.each<[Partial<typeof usual>, boolean]>([
   [{ ready: 'False' }, false],
   [{ kind: 'ReplicaSet' }, false],
   [{ taint: 'node.kubernetes.io/out-of-service' }, false],
-  [{ enabled: 'false' }, false],
   [{ grace: 1 }, false],
 ])(
   "forcing the deletion of a StatefulSet's pod on a silent node, with %j, is refused: %p",
   async (other, isRefused) => {
-    const { user, ready, kind, taint, enabled, grace } = { ...usual, ...other }
+    const { user, ready, kind, taint, grace } = { ...usual, ...other }
     const { client } = api
-    await client
-      .resource(configmaps, 'kube-system')
-      .create({ metadata: { name: 'skein-safeguards' }, data: { enabled } })
     await client.resource(nodes).create({
       metadata: { name: 's2' },
       spec: { taints: [{ key: taint, effect: 'NoExecute' }] },

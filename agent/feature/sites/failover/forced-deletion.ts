@@ -2,7 +2,6 @@ import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin } from '../../../../api/resource/admission.ts'
 import { nodes } from '../../../../api/schema/generated/resources.ts'
 import type { Node, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
 
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
@@ -12,7 +11,7 @@ const mayStillRunPods = (node: Node | undefined): boolean =>
 
 /**
  * A StatefulSet replaces a pod as soon as its object is gone, so a forced deletion on a silent node can start a second
- * instance. Controllers are exempt, because some fence the node first. Without the safeguards it only warns.
+ * instance. Controllers are exempt, because some fence the node first.
  */
 const forcedDeletion: AdmissionPlugin = {
   name: 'ForcedPodDeletion',
@@ -24,12 +23,10 @@ const forcedDeletion: AdmissionPlugin = {
     if (!spec?.nodeName || status?.phase === 'Succeeded' || status?.phase === 'Failed') return
     if (!metadata?.ownerReferences?.some(({ kind, controller }) => controller && kind === 'StatefulSet')) return
     if (!mayStillRunPods(view.get(nodes, '', spec.nodeName)?.object as Node | undefined)) return
-    const danger = `the node ${spec.nodeName} does not respond, so this pod may keep running beside its replacement`
-    if (!hasSafeguards(view)) return context.warn(danger)
     throw forbidden(
       definition,
       name,
-      `${danger}: if the server is off, run kubectl taint node ${spec.nodeName} ${outOfServiceTaint}:NoExecute, and remove that taint when it returns`,
+      `the node ${spec.nodeName} does not respond, so this pod may keep running beside its replacement: if the server is off, run kubectl taint node ${spec.nodeName} ${outOfServiceTaint}:NoExecute, and remove that taint when it returns`,
     )
   },
 }

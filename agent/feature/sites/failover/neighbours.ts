@@ -2,7 +2,7 @@ import type { Client } from '../../../../api/client/client.ts'
 import type { ClientFactory } from '../../../../api/client/site-switch.ts'
 import { silentEdgesAnnotation } from '../../../../api/object/edge-node.ts'
 import { silentNeighboursAnnotation, siteOf } from '../../../../api/object/site.ts'
-import { arpTargetsOf, sites } from '../../../../api/object/site-kind.ts'
+import { sites } from '../../../../api/object/site-kind.ts'
 import { readPrivateFile, writePrivateFile } from '../../../../mesh/identity/private-file.ts'
 import type { PeerKey, Role } from '../../../../mesh/link/links.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
@@ -130,7 +130,7 @@ async function followNeighbours(
 async function witnessesOf(client: Client, site: string | undefined): Promise<string[]> {
   if (site === undefined) return []
   try {
-    return arpTargetsOf(await client.resource(sites).get(site, { resourceVersion: '0' }))
+    return (await client.resource(sites).get(site, { resourceVersion: '0' })).spec?.arpTargets ?? []
   } catch {
     // The Site or its CRD may be absent. The gateway and the other neighbours are still witnesses.
     return []

@@ -29,8 +29,7 @@ export class ReportWriter {
     this.#reconciler = new Reconciler({
       reconcile: () => this.#write(client),
       failed: ({ message }) => log.debug('silent neighbours were not reported; trying again', { error: message }),
-      // An uplink of release 0.3.0 refuses an edge node's report every time.
-      retry: annotation === silentNeighboursAnnotation ? 500 : { firstMs: 500, maxMs: 60_000 },
+      retry: 500,
     })
     // A switch of stores shows as an update too.
     this.#informer.addHandler({ added: () => this.#check(), updated: () => this.#check() })

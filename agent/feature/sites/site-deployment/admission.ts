@@ -9,7 +9,6 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource
 import type { Registry } from '../../../../api/resource/registry.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { StatefulSet } from '../../../../api/schema/generated/types/apps-v1.ts'
-import type { LevelCheck } from '../../../framework/feature.ts'
 import { controlNamespace, siteStacks, stackOf } from './shared/stack.ts'
 
 /** The stack in whose namespace this resource is written. Deleting the namespace ends the protection. */
@@ -75,7 +74,7 @@ const stackMembership = (authorizer: Authorizer): AdmissionPlugin => ({
 })
 
 /** A cluster without stacks does not load these parts. */
-const stackRelease = (registry: Registry, levels: LevelCheck): AdmissionPlugin => ({
+const stackRelease = (registry: Registry): AdmissionPlugin => ({
   name: 'SiteStackRelease',
   mutate(request) {
     const { context, view, namespace, subresource } = request
@@ -89,12 +88,12 @@ const stackRelease = (registry: Registry, levels: LevelCheck): AdmissionPlugin =
     if (definition.group !== siteStacks.group || subresource !== '') return
     const hasValues = definition.resource === sites.resource && (object as Site | undefined)?.spec?.values
     if (definition.resource !== siteStacks.resource && !hasValues) return
-    return import('./release/change-checks.ts').then(({ checkChange }) => checkChange(request, levels))
+    return import('./release/change-checks.ts').then(({ checkChange }) => checkChange(request))
   },
 })
 
-export const admissionPlugins = (registry: Registry, levels: LevelCheck): AdmissionPlugin[] => [
+export const admissionPlugins = (registry: Registry): AdmissionPlugin[] => [
   stackDataGuard,
-  stackRelease(registry, levels),
+  stackRelease(registry),
   stackMembership(new RbacAuthorizer(rbacSource(registry))),
 ]

@@ -4,8 +4,7 @@ import type { SiteDeploymentStatus } from './shared/kind.ts'
 import type { ClusterObjects } from './shared/stack.ts'
 
 export interface Rollout extends Partial<SiteDeploymentStatus> {
-  /** Absent from nodes of earlier releases, which know only SiteDeployments. */
-  kind?: string
+  kind: string
   /** Empty for a SiteStack. */
   namespace: string
   name: string

@@ -7,7 +7,6 @@ import { type Declaration, type DeclaredCrds, settingsOfKind } from '../../../fr
 import { configMapSettings } from '../../../framework/state/objects.ts'
 import type { SiteReference } from '../../../framework/state/site-reference.ts'
 import { approvalsName, approvalsSchema } from './cluster-objects/approvals.ts'
-import { typedValuesUse } from './release/level.ts'
 import { approveCall, reviewCall, rolloutsCall } from './rpc.ts'
 import { type SiteDeployment, siteDeployments } from './shared/kind.ts'
 import { controlNamespace, type SiteStack, siteStacks, stackOf } from './shared/stack.ts'
@@ -69,7 +68,6 @@ export function state(): Declaration[] {
     siteStackCrds,
     settingsOfKind(siteDeployments),
     settingsOfKind(siteStacks, { secrets: stackSecrets }),
-    typedValuesUse,
     configMapSettings(approvalsName, approvalsSchema, {
       about:
         'The [approved cluster-scoped objects](../tasks/stacks.md#approve-cluster-scoped-objects) of SiteStacks. `skein rollouts --approve` writes this object.',

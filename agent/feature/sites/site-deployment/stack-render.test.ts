@@ -83,7 +83,7 @@ test.each([
   expect(stackErrors(refused)[0]?.message).toContain(message)
 })
 
-test('the digest is the same as in release 0.4.0, so that upgrading Skein starts no rollout', () => {
+test('the digest is the same as in earlier releases, so that upgrading Skein starts no rollout', () => {
   expect(new StackRenderer(stack({ chart: { ...chart, values: { a: 1 } } })).render('lyon').digest).toBe(
     '48af70ecc911551fa7e61e0e0cf793a7',
   )

@@ -18,7 +18,7 @@ test('only the leader and the servers of a bound site repeat their checks', asyn
     assignment: { nodeName: 'node-2' },
     directory: { siteLog: '/nonexistent' },
     mesh: { links: { self: 'key' }, tunnels: { accept() {} }, consensus: { leadership } },
-    cluster: { store: api.registry.store, levels: { has: () => false, tryRaise() {} } },
+    cluster: { store: api.registry.store },
     localApi: api,
     log: silentLogger,
   } as never)

@@ -24,7 +24,7 @@ import { Registrations } from './registrations.ts'
 import { takeoverCall } from './rpc.ts'
 import { boundSites, isGivenUp, serversOf, siteOfNode } from './site-facts.ts'
 import { sitePairOf } from './site-pair.ts'
-import { guardGrantsUse, siteLogKeys, siteLogUse } from './state.ts'
+import { siteLogKeys } from './state.ts'
 import { siteLogFailing, siteLogNoQuorum, siteLogWaiting } from './warnings.ts'
 
 /** The checks read only this node's memory, and repeat only on the cluster's leader and in sites that have or need a log. */
@@ -45,7 +45,6 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
   let own: SiteLog | undefined
   let devices = simulated
   let openError: string | undefined
-  let obstacle: string | undefined
   let workedMs = performance.now()
   const client = node.localApi.client('system:skein:site-log')
   let ownNode: Informer<Node> | undefined
@@ -63,8 +62,7 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
         own = undefined
         changed()
       }
-      const isWanted =
-        site !== undefined && (known.has(site) || (bound.has(site) && cluster.levels.has(siteLogUse.level)))
+      const isWanted = site !== undefined && (known.has(site) || bound.has(site))
       if (isWanted && !own) {
         workedMs = performance.now()
         const { openDevices, openLog } = await import('./open-log.ts')
@@ -90,10 +88,6 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
   const registrar: Reconciler = new Reconciler({
     async reconcile() {
       const { role, leader } = mesh.consensus.leadership
-      const raises = role === 'leader' && boundSites(node).size > 0
-      // The higher level comes first, so that one snapshot covers both. Its obstacle needs no warning: fencing then works by ARP.
-      if (raises) await cluster.levels.tryRaise(guardGrantsUse)
-      obstacle = raises ? await cluster.levels.tryRaise(siteLogUse) : undefined
       const isLost = (site: string): boolean => isGivenUp(node, site)
       if (role === 'leader')
         for (const site of known.keys())
@@ -113,8 +107,6 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     wake()
     changed()
   })
-  // These logs may come from an earlier release, to which the administrator may still want to return.
-  if (known.size > 0) cluster.levels.automaticUse = guardGrantsUse
   const labelled = createInformerOnUse(node.localApi.registry, client, namespaces, {
     matches: ({ metadata }) => metadata.labels?.[siteLabel] !== undefined,
     labelSelector: siteLabel,
@@ -151,7 +143,6 @@ export async function start(node: Needs, simulated?: LogDevices): Promise<Starte
     const status = own?.status
     const error = openError ?? status?.error
     if (error !== undefined) return [siteLogFailing(error)]
-    if (obstacle !== undefined) return [siteLogWaiting(obstacle)]
     const isLeaderless = status?.leader ? isLeaderSilent() : performance.now() - workedMs >= warnAfterMs
     if (!status || !isLeaderless || !boundSites(node).has(status.site)) return []
     const copies = !status.hasLog ? 'not-here' : own!.hasOnlyCopy ? 'only-here' : 'several'

@@ -34,7 +34,7 @@ export const siteLogWaiting = defineWarning(
     causedBy: ['neighbour'],
     summary:
       'A site with a protected namespace has no quorum of its own yet, so its databases and CronJobs still depend on its connection.',
-    remedy: 'Upgrade all nodes, and start or remove each server of the site.',
+    remedy: 'Start or remove each server of the site.',
   },
   (reason: string) => ({ text: reason }),
 )

@@ -4,7 +4,7 @@ import type { Client } from '../../../../api/client/client.ts'
 import { objectWhen } from '../../../../api/client/object-when.ts'
 import { isReason } from '../../../../api/object/api-error.ts'
 import { siteLabel, siteNamePattern, siteNameRule, siteOf } from '../../../../api/object/site.ts'
-import { arpTargetsOf, type Site, sites } from '../../../../api/object/site-kind.ts'
+import { type Site, sites } from '../../../../api/object/site-kind.ts'
 import { replicatedVolumes, siteOwnerOf } from '../../../../api/object/volume-kind.ts'
 import { namespaces, nodes as nodesRef } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -52,11 +52,14 @@ export function siteNamed(summaries: readonly SiteSummary[], name: string): Site
   return site
 }
 
-export async function showSite(client: Client, voters: readonly string[], name: string): Promise<SiteDetails> {
+export async function showSite(
+  client: Client,
+  voters: readonly string[],
+  name: string,
+): Promise<Omit<SiteDetails, 'settings'>> {
   const { summaries, stored } = await readSites(client, voters)
-  const { metadata: { labels = {} } = {}, spec: { values = {} } = {} } = stored.get(name) ?? {}
+  const { metadata: { labels = {} } = {}, spec: { values = {}, arpTargets = [] } = {} } = stored.get(name) ?? {}
   const { items } = await client.resource(namespaces).list({ resourceVersion: '0' })
-  const arpTargets = arpTargetsOf(stored.get(name))
   return {
     ...siteNamed(summaries, name),
     namespaces: namespacesBoundTo(name, items),
@@ -156,5 +159,5 @@ async function assertUnbound(client: Client, site: string, protectsAll = false):
 export async function untilStored(client: Client, name: string): Promise<void> {
   await installCrds(client, siteCrds)
   if (!(await objectWhen(client.resource(sites), name, () => true)))
-    throw new AdminRefusal('Site objects are not available yet: upgrade all nodes, and run this again')
+    throw new AdminRefusal('the leader has not created the Site yet: try again in a minute')
 }

@@ -6,8 +6,6 @@ import { forbidden } from '../../../../api/object/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../../../../api/resource/admission.ts'
 import { ingresses, nodes, pods, services } from '../../../../api/schema/generated/resources.ts'
 import type { Service } from '../../../../api/schema/generated/types/core-v1.ts'
-import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { LevelCheck } from '../../../framework/feature.ts'
 import {
   addressChange,
   bindingRefusal,
@@ -17,25 +15,14 @@ import {
   unbindingRefusal,
 } from './site-admission/binding-rules.ts'
 import { protectingSite } from './site-admission/new-namespaces.ts'
-import { bindingUse } from './state.ts'
 
 /** Checks each change of a namespace's site, also by an undo, an import or a controller. */
-export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): AdmissionPlugin {
+export function bindingGuard(authorizer: Authorizer): AdmissionPlugin {
   /** A binding sends Secrets to the site's edge nodes and takes its addresses, so editing the Namespace is not enough. */
   const permissionRefusal = (request: AdmissionRequest, site: string): string | undefined =>
     missingPermission(authorizer, request, 'use', sites, site)
 
-  async function levelRefusal(): Promise<string | undefined> {
-    try {
-      await levels.assertPossible(bindingUse)
-      return undefined
-    } catch (error) {
-      if (error instanceof AdminRefusal) return error.message
-      throw error
-    }
-  }
-
-  async function check(request: AdmissionRequest, from: string | undefined, to: string | undefined): Promise<void> {
+  function check(request: AdmissionRequest, from: string | undefined, to: string | undefined): void {
     const { definition, object, context, view } = request
     const name = object!.metadata.name!
     if (from !== undefined) {
@@ -45,10 +32,7 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     if (to !== undefined) {
       // With skein protect --all, an administrator has given the permission for every new namespace.
       const isGranted = !request.current && to === protectingSite(view)
-      const why =
-        (isGranted ? undefined : permissionRefusal(request, to)) ??
-        (await levelRefusal()) ??
-        bindingRefusal(view, name, to)
+      const why = (isGranted ? undefined : permissionRefusal(request, to)) ?? bindingRefusal(view, name, to)
       if (why) throw forbidden(definition, name, `cannot protect it in site ${JSON.stringify(to)}: ${why}`)
       const empty = emptySiteWarning(view, to)
       if (empty) context.warn(empty)
@@ -68,9 +52,9 @@ export function bindingGuard(authorizer: Authorizer, levels: LevelCheck): Admiss
     name: 'NamespaceBinding',
     validate(request) {
       const { definition, object, current } = request
-      if (!object || definition.group !== '' || definition.resource !== 'namespaces') return undefined
+      if (!object || definition.group !== '' || definition.resource !== 'namespaces') return
       const [from, to] = [boundSiteOf(current), boundSiteOf(object)]
-      return from === to ? undefined : check(request, from, to)
+      if (from !== to) check(request, from, to)
     },
   }
 }

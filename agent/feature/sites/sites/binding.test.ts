@@ -24,7 +24,6 @@ import {
   unboundReplicasOf,
 } from '../../../control/controller/deployment/unbound-replicas.ts'
 import { verdictFor } from '../../../control/controller-runtime/away-pods.ts'
-import { AdminRefusal } from '../../../framework/admin-rpc.ts'
 import { renameSite, showSite } from './admin.ts'
 import { admissionPlugins } from './admission.ts'
 import { protectAll } from './run-protect-all.ts'
@@ -37,27 +36,20 @@ const containers = [{ name: 'main', image: 'till' }]
 async function guardedLab() {
   const lab = await siteLab()
   const { registry } = lab.api
-  const old: string[] = []
-  const assertPossible = async (): Promise<void> => {
-    if (old.length > 0) throw new AdminRefusal(`upgrade ${old}`)
-  }
-  for (const plugin of admissionPlugins(registry, { assertPossible })) registry.admission.add(plugin)
+  for (const plugin of admissionPlugins(registry)) registry.admission.add(plugin)
   await lab.untilSites('site-a*:a,b site-c:c,d')
   await lab.client.resource(namespaces).create({ metadata: { name: 'till' } })
   const label = (labels: object, name = 'till') =>
     lab.client.resource(namespaces).patch(name, { metadata: { labels } }, { type: 'merge' })
-  return { ...lab, registry, old, label, bind: (site: string | null) => label({ [siteLabel]: site }) }
+  return { ...lab, registry, label, bind: (site: string | null) => label({ [siteLabel]: site }) }
 }
 
-test('a binding needs new nodes and no pod elsewhere; it then confines DaemonSets and prevents a rename', async () => {
+test('a binding needs no pod elsewhere; it then confines DaemonSets and prevents a rename', async () => {
   await using lab = await guardedLab()
   const { client, bind } = lab
   await client.resource(pods, 'till').create({ metadata: { name: 'web' }, spec: { containers, nodeName: 'c' } })
   await expect(bind('typo')).rejects.toThrow('the pod web is on c')
   await expect(bind('')).rejects.toThrow('lower-case')
-  lab.old.push('b')
-  await expect(bind('site-c')).rejects.toThrow('upgrade b')
-  lab.old.pop()
   await bind('site-c')
   await expect(bind('site-a')).rejects.toThrow('the pod web is on c, outside the site')
   expect((await showSite(client, [], 'site-c')).namespaces).toEqual(['till'])
@@ -178,22 +170,10 @@ test('the cluster neither places nor replaces the pods of a bound namespace whil
   expect([verdictFor({}, lost, true), verdictFor({}, lost, false)]).toEqual(['cut-off', 'lost'])
 })
 
-test('the ARP targets of a Site are also stored under the name that release 0.4.0 reads', async () => {
-  await using lab = await guardedLab()
-  const patch = async (spec: object) =>
-    (await lab.client.resource(sites).patch('site-c', { spec }, { type: 'merge' })).spec
-  const [printer, till] = [['192.168.2.9'], ['192.168.2.10']]
-  expect(await patch({ witnesses: till })).toEqual({ witnesses: till })
-  expect(await patch({ arpTargets: printer })).toEqual({ arpTargets: printer, witnesses: printer })
-  expect(await patch({ witnesses: till })).toEqual({ arpTargets: till, witnesses: till })
-  await expect(patch({ arpTargets: ['printer'] })).rejects.toThrow('arpTargets')
-  expect(await patch({ arpTargets: null })).toEqual({})
-})
-
 test('protect --all covers new namespaces, also those of a tenant, until they decline or it is turned off', async () => {
   await using lab = await guardedLab()
   const { client, registry, label } = lab
-  const all = (request: object, version = '0.6.0-dev') => protectAll(client, [{ name: 'b', version }], request, false)
+  const all = (request: object) => protectAll(client, request, false)
   const warnings: string[] = []
   const context = { user: { name: 'tenant', groups: [] }, warn: (text: string) => void warnings.push(text) }
   const target = { definition: registry.definitionOf(namespaces), namespace: '', context }
@@ -205,7 +185,7 @@ test('protect --all covers new namespaces, also those of a tenant, until they de
   expect(await create('local', { [protectLabel]: 'false' })).toBeUndefined()
   await create('skein-stack-old')
   expect(await all({ site: 'site-a' })).toMatchObject({ namespaces: ['till'], unprotected: [] })
-  expect(await all({}, '0.5.0')).toMatchObject({ steps: [], unprotected: [expect.stringContaining('through b')] })
+  expect(await all({})).toMatchObject({ steps: [], unprotected: [] })
 
   expect(await create('new')).toBe('site-a')
   expect(warnings).toEqual([expect.stringContaining('its pods run only there')])

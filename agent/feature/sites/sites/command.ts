@@ -39,7 +39,7 @@ const check: Subcommand<RunningNodeFlags & { namespace?: string }> = {
   async run(flags, [name], context) {
     const sites = await askNode(flags, checkSitesCall, { name, namespace: flags.namespace })
     if (sites.length === 0) throw new CommandError(listText({ sites: [], current: true }))
-    const ok = sites.every(({ cut, nodeFailure, nodeFailureDuringCut = [], standby = [] }) =>
+    const ok = sites.every(({ cut, nodeFailure, nodeFailureDuringCut, standby = [] }) =>
       [...cut, ...nodeFailure, ...nodeFailureDuringCut, ...standby].every((one) => one.severity === 'note'),
     )
     printResult(context, { ok, sites }, sites.map(reportText).join('\n\n'))

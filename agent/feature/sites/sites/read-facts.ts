@@ -25,7 +25,6 @@ export interface Sources {
   voters(): string[]
   holders: HolderReports
   siteLogOn(node: string): Promise<CheckedLog | null>
-  allowsGrants?(): boolean
   nowMs(): number
 }
 
@@ -37,7 +36,7 @@ interface Scope {
 
 /** From this node's own copy of the state, so it works without quorum. `withResponses` adds what only other nodes know. */
 export async function readFacts(
-  { client, voters, allowsGrants, nowMs }: Sources,
+  { client, voters, nowMs }: Sources,
   { namespace, site }: Scope,
 ): Promise<{ facts: ClusterFacts; summaries: SiteSummary[] }> {
   const list = async <T extends KubernetesObject>(
@@ -89,7 +88,6 @@ export async function readFacts(
     services: site ? [] : await list(refs.services, namespace),
     siteSpecs: new Map(stored.entries().map(([name, { spec }]) => [name, spec])),
     siteLogs: new Map(),
-    allowsGrants: allowsGrants?.(),
     nowMs: nowMs(),
     onlyNamespace: namespace,
   }

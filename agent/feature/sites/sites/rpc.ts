@@ -19,15 +19,13 @@ export interface SiteSetting {
   object: string
 }
 
-export interface SiteDetails
-  extends SiteSummary,
-    Pick<SiteSpec, 'arpTargets'>,
-    Required<Pick<SiteSpec, 'witnesses' | 'values'>> {
+export interface SiteDetails extends SiteSummary, Required<Pick<SiteSpec, 'arpTargets' | 'values'>> {
+  /** The same as `arpTargets`. Only the command of release 0.6.0 reads it. */
+  witnesses: string[]
   labels: Record<string, string>
-  /** Absent from nodes before release 0.4.0. */
-  settings?: SiteSetting[]
-  /** The bound namespaces. Absent from nodes before release 0.4.0. */
-  namespaces?: string[]
+  settings: SiteSetting[]
+  /** The bound namespaces. */
+  namespaces: string[]
 }
 
 const optionalText = field.optional(field.string)
@@ -43,8 +41,7 @@ export const renameSiteCall = adminCall('site-rename', { from: field.string, to:
   .logs('from', 'to')
   .returns<void>()
 
-/** Without a name, no site is the home site afterwards. */
-/** Returns what will happen to the voters. Earlier releases return nothing. */
+/** Returns what will happen to the voters. Without a name, no site is the home site afterwards, and nothing is returned. */
 export const setHomeCall = adminCall('site-home', { name: optionalText })
   .logs('name')
   .returns<{ outlook: string } | undefined>()

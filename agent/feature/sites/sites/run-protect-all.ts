@@ -5,7 +5,6 @@ import { boundSiteOf, declinesProtection, siteLabel, siteOf } from '../../../../
 import { sites } from '../../../../api/object/site-kind.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { NodeDetails } from '../../../cluster/rpc.ts'
 import { isDeleting, nameOf } from '../../../control/object/meta.ts'
 import { AdminRefusal, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { readSites, siteNamed, untilStored } from './admin.ts'
@@ -19,7 +18,6 @@ const merge = { type: 'merge' } as const
 
 export async function protectAll(
   client: Client,
-  details: readonly NodeDetails[],
   { site: wanted, off }: RequestOf<typeof protectAllCall>,
   dryRun: boolean,
 ): Promise<AllProtection> {
@@ -53,12 +51,6 @@ export async function protectAll(
     if (isComposeProject(one)) plan.unprotected.push(`namespace ${name}: ${composeRemedy(name)}`)
     else plan.namespaces.push(name)
   }
-  const isServer = (name: string): boolean => nodes.some((node) => nameOf(node) === name && !isEdgeNode(node))
-  const old = details.filter(({ name, version = '' }) => isServer(name) && Bun.semver.satisfies(version, '<=0.5.0'))
-  if (old.length > 0)
-    plan.unprotected.push(
-      `namespaces that are created through ${old.map(({ name }) => name).join(', ')}: upgrade these nodes, and run this command again`,
-    )
   return plan
 }
 

@@ -3,11 +3,9 @@ import { bindingLabels, boundSiteOf, protectLabel } from '../../../../api/object
 import { protectedClassName, replicatedVolumes } from '../../../../api/object/volume-kind.ts'
 import { ingresses, namespaces, storageclasses } from '../../../../api/schema/generated/resources.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
-import type { LevelGate } from '../../../cluster/level-gate.ts'
 import { modeOfClass } from '../../../control/object/replicated-volume.ts'
 import { AdminRefusal, type AdminRegistry, type RequestOf } from '../../../framework/admin-rpc.ts'
 import { announcedStores, volumeScheduleCall } from '../../data/backup/index.ts'
-import { modeChangesUse } from '../../data/volumes/index.ts'
 import { siteNamed } from './admin.ts'
 import type { ClusterFacts } from './check/facts.ts'
 import { checkSite } from './check/report.ts'
@@ -22,7 +20,7 @@ type Admin = Pick<AdminRegistry, 'call'>
 
 export async function protect(
   sources: Sources,
-  { admin, levels, log }: { admin: Admin; levels: LevelGate; log: Logger },
+  { admin, log }: { admin: Admin; log: Logger },
   request: RequestOf<typeof protectCall>,
   dryRun: boolean,
 ): Promise<Protection> {
@@ -35,21 +33,17 @@ export async function protect(
   const site = summary.name
   if (!storageClass || !modeOfClass(storageClass))
     throw new AdminRefusal(
-      `the StorageClass ${protectedClassName} is missing or has another provisioner: upgrade all nodes, or create it with the provisioner of the class copied`,
+      `the StorageClass ${protectedClassName} is missing or has another provisioner: create it with the provisioner of the class copied`,
     )
   const { after, policies, ...plan } = planProtection(
     namespace,
     site,
     storageClass,
     await withResponses(sources, facts, site),
-    await levels.assertPossible(modeChangesUse).then(
-      () => undefined,
-      ({ message }: Error) => message,
-    ),
     request.keepsFolders,
   )
   if (!boundSiteOf(facts.namespaces.get(namespace))) {
-    plan.notes.push('A protected namespace prevents renaming the site, and a downgrade to release 0.3.')
+    plan.notes.push('A protected namespace prevents renaming the site.')
     const { items } = await client.resource(ingresses, namespace).list({ resourceVersion: '0' })
     if (isExposed(items, facts.services) && !hasAllNodes(site, facts.nodes))
       plan.notes.push(`Once the namespace is protected, ${addressChange(site)}.`)
@@ -62,7 +56,6 @@ export async function protect(
   for (const [name, policy] of policies)
     await client.resource(replicatedVolumes).patch(name, { spec: { policy } }, { type: 'merge', dryRun }).catch(refuse)
   for (const name of dryRun ? [] : plan.mirrors) {
-    await levels.require(modeChangesUse)
     // The volume's primary does the rest, whether or not this node and the command keep running.
     const spec = { prefersMirror: true, mirrorRequest: crypto.randomUUID() }
     await client.resource(replicatedVolumes).patch(name, { spec }, { type: 'merge' }).catch(refuse)

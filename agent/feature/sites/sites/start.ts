@@ -2,10 +2,8 @@ import type { SiteSwitch } from '../../../../api/client/site-switch.ts'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
 import type { MetricSample } from '../../../../api/server/metrics.ts'
 import type { Membership } from '../../../../mesh/identity/membership.ts'
-import { guardGrantsLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
-import type { LevelGate } from '../../../cluster/level-gate.ts'
 import { nodeDetailsCall } from '../../../cluster/rpc.ts'
 import { handle, type RequestOf } from '../../../framework/admin-rpc.ts'
 import type { RunningNode, Started } from '../../../framework/feature.ts'
@@ -30,7 +28,7 @@ import { siteCutOffWarning, siteLostWarning } from './warnings.ts'
 
 interface Needs {
   mesh: Mesh
-  cluster: { levels: LevelGate; membership: Membership }
+  cluster: { membership: Membership }
   declared: DeclaredState
   localApi: LocalApi
   running: RunningNode
@@ -70,7 +68,6 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     client,
     voters,
     holders: node.holderReports,
-    allowsGrants: () => (consensus.heldLevel ?? Infinity) >= guardGrantsLevel,
     nowMs: () => consensus.clock.nowMs(),
     async siteLogOn(name) {
       const key = membership.nodeNamed(name)?.key
@@ -85,12 +82,12 @@ export async function start({ mesh, localApi, ...node }: Needs): Promise<Started
     async (site) => (await import('./run-check.ts')).ownGaps(inSite, site, assignment.nodeName, siteSwitch.isOnBranch),
     log,
   )
-  const services = { admin: node.running.admin, levels: node.cluster.levels, log }
+  const services = { admin: node.running.admin, log }
   const protection = () => import('./run-protect.ts')
   const admin = () => import('./admin.ts')
   const nodeDetails = () => node.running.admin.call(nodeDetailsCall)
   const protectAll = (dryRun: boolean) => async (request: RequestOf<typeof protectAllCall>) =>
-    (await import('./run-protect-all.ts')).protectAll(client, (await nodeDetails()) ?? [], request, dryRun)
+    (await import('./run-protect-all.ts')).protectAll(client, request, dryRun)
   const isCurrent = async (): Promise<boolean> => (await node.running.status()).quorum?.hasQuorum === true
   return {
     gives: {

@@ -22,7 +22,7 @@ const staleNote = (isCurrent: boolean): string =>
   isCurrent ? '' : '\n\nThis node has no quorum. This is the last state that it knows.'
 
 export function listText({ sites, current }: SiteList, isTerminal = false): string {
-  if (sites.length === 0) return 'no sites yet: they are found once a node of this release is the leader'
+  if (sites.length === 0) return 'no sites yet: they are found once the cluster has a leader'
   const rows = sites.map((site) => {
     const nodes = site.nodes.map(({ name }) => name).join(', ') || '-'
     return [site.name, phaseText(site), readyText(site), String(voterCount(site)), site.home ? 'yes' : '-', nodes]
@@ -43,8 +43,8 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
     ['Status:', phaseText(site)],
     ['Home:', site.home ? 'yes' : 'no'],
     ['Lost after:', site.lostAfter],
-    ['ARP targets:', site.witnesses.join(', ') || '-'],
-    ['Namespaces:', site.namespaces?.join(', ') || '-'],
+    ['ARP targets:', site.arpTargets.join(', ') || '-'],
+    ['Namespaces:', site.namespaces.join(', ') || '-'],
     ['Labels:', pairs(site.labels)],
     ['Values:', pairs(site.values)],
   ]
@@ -56,7 +56,7 @@ export function detailsText(site: SiteDetails & Pick<SiteList, 'current'>, isTer
     voter ? 'voter' : 'learner',
   ])
   const tables = [tableText(['Site:', site.name], fields), tableText(['NODE', 'STATUS', 'ROLE'], nodes)]
-  const settings = site.settings?.map((one) => [one.setting, one.site, one.value ?? '-', one.object]) ?? []
+  const settings = site.settings.map((one) => [one.setting, one.site, one.value ?? '-', one.object])
   if (settings.length > 0) tables.push(tableText(['SETTING', 'SITE', 'VALUE', 'OBJECT'], settings))
   return tables.join('\n\n') + statusNotes([site], isTerminal) + staleNote(site.current)
 }

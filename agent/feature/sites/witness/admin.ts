@@ -6,7 +6,6 @@ import { parseWitnessAddress } from './address.ts'
 import { type Probe, type ProbeRequest, probeWitnessCall } from './peer-rpc.ts'
 import { removeWitnessCall, type SiteWitness, setWitnessCall, witnessStatusCall } from './rpc.ts'
 import { type Needs, probe, type Server, serversOf } from './servers.ts'
-import { pairUse } from './state.ts'
 
 export function witnessHandlers(node: Needs): AdminHandler[] {
   const store = (site: string, witness: string | null): Promise<Site> =>
@@ -30,11 +29,10 @@ export function witnessHandlers(node: Needs): AdminHandler[] {
           'nothing was changed: the servers reach different witnesses at that address, so give one that they share',
         )
       const witness = formatWitness({ ...address, key: probes[0]!.key! })
-      const { snapshot } = await node.cluster.levels.require(pairUse)
       // The Site's schema drops the field until the leader has updated it.
       if ((await store(site, witness)).spec?.witness !== witness)
-        throw new AdminRefusal('the cluster is still completing its upgrade: try again in a minute')
-      return { site, witness, servers: probes.map(({ name }) => ({ name })), snapshot }
+        throw new AdminRefusal('the Site kind is being updated: try again in a minute')
+      return { site, witness, servers: probes.map(({ name }) => ({ name })) }
     }),
     handle(removeWitnessCall, async (request) => {
       const site = chooseSite(node, request.site)
@@ -69,7 +67,7 @@ function probeFrom(node: Needs, site: string, request: ProbeRequest): Promise<(P
       ? probe(node, request)
       : probeWitnessCall
           .ask(tunnels, key, request)
-          .catch(({ message }: Error) => ({ problem: `that server is down or needs an upgrade (${message})` }))
+          .catch(({ message }: Error) => ({ problem: `that server is down or still starting (${message})` }))
   const all = serversOf(node)
   const users = all.filter((server) => all.length === 2 || server.site === site)
   return Promise.all(users.map(async (server) => ({ name: server.name, ...(await ask(server)) })))

@@ -15,8 +15,7 @@ function declareSite(command: Command): void {
 const set: Subcommand<SiteFlags> = {
   name: 'set',
   summary: 'test a witness from each server of a site, and use it',
-  description:
-    'Without KEY, the key of the witness that responds now is trusted. Afterwards the cluster cannot return to release 0.3.0.',
+  description: 'Without KEY, the key of the witness that responds now is trusted.',
   examples: {
     'skein witness set 192.168.1.9': 'Let a cluster of two survive the failure of either server.',
     'skein witness set 192.168.12.9 --site shop-12': "Let a shop's databases fail over while its line is down.",
@@ -24,13 +23,12 @@ const set: Subcommand<SiteFlags> = {
   declare: (command) => declareSite(command.argument('<address>', '[KEY@]HOST[:PORT] of the witness')),
   async run(flags, [address = ''], context) {
     const result = await askNode(flags, setWitnessCall, { address, site: flags.site })
-    const { site, witness, servers, snapshot } = result
+    const { site, witness, servers } = result
     const lines = [
       `the site ${site} has the witness ${witness}, reached from ${servers.map(({ name }) => name).join(', ')}`,
       servers.length === 2
         ? 'skein status names it once both servers vote'
         : 'it is used only while there are exactly two servers',
-      ...(snapshot ? [`the backup ${snapshot} is the way back to an earlier release`] : []),
     ]
     return printResult(context, result, lines.join('\n'))
   },

@@ -10,7 +10,6 @@ export const witness = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  state: () => import('./state.ts'),
   warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
   edge: { note: 'Never votes, so it does not count as one of the two servers.' },

@@ -15,6 +15,6 @@ export const witnessStatusCall = adminCall('witness-status').reads().returns<Sit
 
 export const setWitnessCall = adminCall('witness-set', { address: field.string, site })
   .logs('address', 'site')
-  .returns<SiteWitness & { snapshot?: string }>()
+  .returns<SiteWitness>()
 
 export const removeWitnessCall = adminCall('witness-remove', { site }).logs('site').returns<{ site: string }>()

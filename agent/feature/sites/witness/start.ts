@@ -19,8 +19,7 @@ import { siteOfNode, specOf } from '../site-log/index.ts'
 import { witnessHandlers } from './admin.ts'
 import { probeWitnessCall } from './peer-rpc.ts'
 import { type Needs, probe, serversOf } from './servers.ts'
-import { pairUse } from './state.ts'
-import { pairWaiting, witnessUnusable } from './warnings.ts'
+import { witnessUnusable } from './warnings.ts'
 
 /** Aligned with the node's other timers. Only a probe that is due sends anything. */
 const checkMs = 10_000
@@ -54,7 +53,6 @@ export async function start(node: Needs): Promise<Started> {
   })
   probeWitnessCall.serve(mesh.tunnels, (request) => probe(node, request))
 
-  let obstacle: string | undefined
   let last: { witness: string; problem?: string; dueMs: number } | undefined
   const reconciler = new Reconciler({
     async reconcile() {
@@ -67,11 +65,9 @@ export async function start(node: Needs): Promise<Started> {
           dueMs: performance.now() + (problem ? 2 * witnessPollMs : probeMs),
         }
       }
-      const isLeader = mesh.consensus.leadership.role === 'leader'
-      obstacle = isLeader && ofCluster() ? await cluster.levels.tryRaise(pairUse) : undefined
       return msUntilNextTick(checkMs)
     },
-    failed: ({ message }) => node.log.debug('the feature level for two voters is not raised yet', { error: message }),
+    failed: ({ message }) => node.log.debug('the witness was not probed', { error: message }),
     retry: checkMs,
   })
   const withArbiter = {
@@ -96,7 +92,6 @@ export async function start(node: Needs): Promise<Started> {
       for (const unsubscribe of [stopWaiting, ...subscriptions]) unsubscribe()
     },
     warnings() {
-      if (obstacle !== undefined) return [pairWaiting(obstacle)]
       const choice = ofNode()
       if (choice.kind !== 'witness') return []
       const witness = formatWitness(choice)

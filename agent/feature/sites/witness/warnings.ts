@@ -17,15 +17,3 @@ export const witnessUnusable = defineWarning(
     remedy: 'repair it, or run skein witness set again',
   }),
 )
-
-export const pairWaiting = defineWarning(
-  {
-    code: 'pair-waiting',
-    severity: 'warning',
-    scope: 'node',
-    causedBy: [],
-    summary: 'A cluster of two cannot use the third vote of its witness or router yet, so only one server votes.',
-    remedy: 'Upgrade both servers, and confirm the upgrade.',
-  },
-  (reason: string) => ({ text: reason }),
-)

@@ -6,7 +6,6 @@ import { fileDisk } from '../../../../../mesh/branch/adapter/file-disk.ts'
 import { tunnelTransport } from '../../../../../mesh/branch/adapter/tunnel-transport.ts'
 import { Branch } from '../../../../../mesh/branch/branch.ts'
 import { isTrustedFormer } from '../../../../../mesh/identity/rejoin/serve-rejoins.ts'
-import { keyManagementLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { formatEndpoint } from '../../../../../mesh/swarm/endpoint.ts'
 import { copyVolumeStates } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
@@ -73,7 +72,7 @@ export class SiteBranch {
       self: { key: mesh.links.self, number: node.assignment.nodeNumber },
       siteMembers: () => this.#neighbours(),
       isEnabled: () => isEnabled() && this.#site !== undefined && cluster.store.failure === undefined,
-      rules: encryptedRules({ ...rules, merge }, cluster.cipher, () => cluster.levels.has(keyManagementLevel)),
+      rules: encryptedRules({ ...rules, merge }, cluster.cipher),
       hooks: this.#follower,
       main: consensusMain(mesh.consensus, cluster.store),
       disk: fileDisk(node.directory.branch),

@@ -1,7 +1,7 @@
 import type { NodeStatus } from '../../../../framework/status.ts'
 
 export interface AutonomyStatus {
-  /** `off`: no namespace is autonomous. `waiting`: for the feature level. `connected`: the node follows main. */
+  /** `off`: no namespace is autonomous. `waiting`: the branch's files are not read yet. `connected`: the node follows main. */
   state: 'off' | 'waiting' | 'connected' | 'branch'
   /** The value of `--site-port`. */
   port: number
@@ -32,7 +32,7 @@ export function statusRows({ autonomy: status }: NodeStatus): string[][] {
 }
 
 function detailsOf({ state, port, branch }: AutonomyStatus): string {
-  if (state === 'waiting') return 'until every node runs this release'
+  if (state === 'waiting') return "until the site's branch can be read"
   if (branch === undefined) return `the kubectl context "site" uses port ${port}`
   const { phase, since, members, unmergedRecords } = branch
   const where = members.length > 0 ? ` on ${members.join(', ')}` : ''

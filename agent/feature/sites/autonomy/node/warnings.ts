@@ -1,19 +1,6 @@
 import { autonomyLabel } from '../../../../../api/object/site.ts'
 import { defineWarning } from '../../../../framework/warning.ts'
 
-export const autonomyBlocked = defineWarning(
-  {
-    code: 'autonomy-blocked',
-    severity: 'warning',
-    scope: 'cluster',
-    causedBy: [],
-    summary:
-      'A namespace is labelled as autonomous, but some nodes may run a release without site autonomy, or the backup before it failed.',
-    remedy: 'Upgrade, start or remove the named nodes.',
-  },
-  (remedy: string) => ({ text: 'site autonomy is not on yet', remedy }),
-)
-
 export const autonomyLabelInvalid = defineWarning(
   {
     code: 'autonomy-label-invalid',

@@ -20,7 +20,7 @@ const plain: BranchRules = {
 }
 const secret = `${secretPrefix}shop/pin`
 const cipherOf = (key: number) => new ValueCipher(new TestKeys(key))
-const rulesOf = (key: number, isEnabled = true) => encryptedRules(plain, cipherOf(key), () => isEnabled)
+const rulesOf = (key: number) => encryptedRules(plain, cipherOf(key))
 const recordOf = (rules: BranchRules, key: string, text: string) => ({
   ...rules.record(put(key, text), () => undefined)!,
   revision: 1,
@@ -29,7 +29,7 @@ const recordOf = (rules: BranchRules, key: string, text: string) => ({
 
 test('a replay reads old and encrypted records, and leaves out the Secrets whose key is missing', () => {
   const records = [
-    recordOf(rulesOf(1, false), secret, 'old'),
+    recordOf(plain, secret, 'old'),
     recordOf(rulesOf(1), secret, 'new'),
     recordOf(rulesOf(1), 'pod', 'pod'),
     recordOf(rulesOf(2), secret, 'written by a neighbour after a rotation'),

@@ -10,7 +10,7 @@ export const journalRecordName = 'a journal record'
  * Keeps Secrets encrypted in a branch's files: the base is a copy of main's ciphertext, and records are encrypted here. The store
  * of an opening is only in memory, so it holds plaintext.
  */
-export function encryptedRules(rules: BranchRules, cipher: ValueCipher, isEnabled: () => boolean): BranchRules {
+export function encryptedRules(rules: BranchRules, cipher: ValueCipher): BranchRules {
   const decryptJournal = (journal: Journal): Journal => ({
     ...journal,
     records: journal.records.map((record) => ({ ...record, data: cipher.decrypt(journalRecordName, record.data) })),
@@ -27,7 +27,7 @@ export function encryptedRules(rules: BranchRules, cipher: ValueCipher, isEnable
     replay: (base, journals) => rules.replay(base.flatMap(decryptEntry), journals.map(decryptReadable)),
     record(transaction, read) {
       const record = rules.record(transaction, read)
-      if (!record || !isEnabled() || !transaction.changes.some(({ key }) => isSensitive(key))) return record
+      if (!record || !transaction.changes.some(({ key }) => isSensitive(key))) return record
       return { ...record, data: cipher.encrypt(journalRecordName, record.data) }
     },
     merge: async (journals, signal, progressed) => rules.merge(journals.map(decryptJournal), signal, progressed),

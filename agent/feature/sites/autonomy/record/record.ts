@@ -57,14 +57,13 @@ export type BranchRecord = ChangeRecord | PodRecord
 const version = 1
 
 export function encodeRecord(record: BranchRecord): Uint8Array {
-  // Release 0.4.0 cannot merge a StatefulSet, and would never leave the branch. It ignores a record of an unknown type that has a key.
-  const isRestart = record.type === 'change' && record.after.kind === 'StatefulSet'
-  return Buffer.from(JSON.stringify({ version, ...record, ...(isRestart && { type: 'restart', key: record.subject }) }))
+  return Buffer.from(JSON.stringify({ version, ...record }))
 }
 
 /** Throws for a record of a later release, because skipping it would lose an acknowledged write. */
 export function decodeRecord(data: Uint8Array): BranchRecord {
   const record = parseExactJson(new TextDecoder().decode(data)) as BranchRecord & { version: number }
+  // An earlier release stored the restart of a StatefulSet with a type of its own.
   if (record.version === version)
     return (record.type as string) === 'restart' ? { ...(record as ChangeRecord), type: 'change' } : record
   throw new Error(

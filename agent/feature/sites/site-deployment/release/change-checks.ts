@@ -1,4 +1,4 @@
-/** Checks of SiteStacks and Sites that need other objects, or the cluster's releases. */
+/** Checks of SiteStacks and Sites that need other objects. */
 
 import { boundSiteOf, siteLabel } from '../../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../../api/object/site-kind.ts'
@@ -7,11 +7,8 @@ import type { AdmissionRequest } from '../../../../../api/resource/admission.ts'
 import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { labelPredicate } from '../../../../control/object/selector.ts'
-import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import type { LevelCheck } from '../../../../framework/feature.ts'
 import { type SiteDeployment, siteDeployments } from '../shared/kind.ts'
 import { defaultDeadlineSeconds, type SiteStack, siteStacks, stackOf } from '../shared/stack.ts'
-import { typedValuesUse } from './level.ts'
 
 const maxValueLength = 4096
 
@@ -60,23 +57,17 @@ const valuesOf = (object: unknown): unknown[] => {
   return [values, ...overrides.map((one) => one.values ?? {})].flatMap(Object.values)
 }
 
-async function checkValueTypes({ definition, object, current }: AdmissionRequest, levels: LevelCheck): Promise<void> {
+function checkValueTypes({ definition, object }: AdmissionRequest): void {
   const refuse = (why: string) => forbidden(definition, nameOf(object!), why)
   const values = valuesOf(object)
   if (values.some((one) => typeof one === 'object')) throw refuse('each value must be text, a number or a boolean')
   if (definition.resource === siteStacks.resource && values.some((one) => String(one).length > maxValueLength))
     throw refuse(`a value may have at most ${maxValueLength} characters: use a ConfigMap`)
-  const needsNewLeader = (one: unknown): boolean =>
-    valuesOf(one).some((value) => typeof value !== 'string') || Boolean((one as SiteStack | undefined)?.spec?.revision)
-  if (!needsNewLeader(object) || needsNewLeader(current)) return
-  await levels.assertPossible(typedValuesUse).catch((error: unknown) => {
-    throw error instanceof AdminRefusal ? refuse(error.message) : error
-  })
 }
 
 /** For a write of a SiteStack or a Site. */
-export async function checkChange(request: AdmissionRequest, levels: LevelCheck): Promise<void> {
+export function checkChange(request: AdmissionRequest): void {
   if (request.definition.resource === siteStacks.resource) warnOfRemoval(request)
   else warnOfSiteValues(request)
-  if (request.object) await checkValueTypes(request, levels)
+  if (request.object) checkValueTypes(request)
 }

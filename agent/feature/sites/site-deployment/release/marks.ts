@@ -13,7 +13,7 @@ export const finishedJobsAnnotation = 'skein.local/finished-jobs'
 export const knownClaimsAnnotation = 'skein.local/known-pvcs'
 /** On a Namespace: `RESOURCE/NAME=TIME` for each ConfigMap or Secret of which a rollout has undone a change by hand. */
 export const restoredObjectsAnnotation = 'skein.local/restored-objects'
-/** Release 0.5.0 wrote one time for the whole namespace. It stays in the digests, because pods would restart without it. */
+/** An earlier release wrote one time for the whole namespace. It stays in the digests, because pods would restart without it. */
 export const restoredAtAnnotation = 'skein.local/config-restored'
 /** On a Namespace: when its site was stopped. */
 export const stoppedAtAnnotation = 'skein.local/site-stack-stopped'

@@ -160,7 +160,7 @@ test('undoing a change by hand restarts no pod that uses other configuration', a
   expect(runs).toEqual(['good'])
 })
 
-test("the time of release 0.5.0 stays in a workload's digest, so that an upgrade restarts nothing", async () => {
+test("the time of an earlier release stays in a workload's digest, so that an upgrade restarts nothing", async () => {
   const restoredAt = '2026-01-01T00:00:00.000Z'
   const annotations = { 'skein.local/config-restored': restoredAt }
   await t.of(namespaces).patch('shop-a', { metadata: { annotations } }, merge)

@@ -21,8 +21,6 @@ import { siteStackCrds } from '../settings.ts'
 import type { SiteDeploymentStatus } from '../shared/kind.ts'
 import { type SiteStackSpec, siteStacks } from '../shared/stack.ts'
 
-export const anyLevel = { async assertPossible() {} }
-
 /** The SiteStack `shop` in simulated sites of one node each. As with edge nodes, only a node elsewhere can run Helm. */
 export class StackCluster {
   private constructor(readonly cluster: SimulatedCluster) {}
@@ -49,8 +47,7 @@ export class StackCluster {
     const t: StackCluster = new StackCluster(
       await SimulatedCluster.start({ ...options, fateOf, nodes: 0, featureControllers }),
     )
-    for (const plugin of admissionPlugins(t.cluster.api.registry, anyLevel))
-      t.cluster.api.registry.admission.add(plugin)
+    for (const plugin of admissionPlugins(t.cluster.api.registry)) t.cluster.api.registry.admission.add(plugin)
     await t.of(customresourcedefinitions).create(siteCrd)
     await t.until(async () => (await t.of(sites).list()) && t.of(siteStacks).list())
     await t.#addNode('office', { [helmNodeLabel]: 'true' })

@@ -49,9 +49,7 @@ export interface ClusterFacts {
   /** The site logs that have a quorum. `planned` stands for the voters that a new log would get. */
   siteLogs: ReadonlyMap<string, Pick<CheckedLog, 'fenceWaitsMs' | 'voters' | 'leader' | 'arbiter'> | 'planned'>
   /** By server. */
-  guards?: ReadonlyMap<string, CheckedLog['guard']>
-  /** A planned site log would get leases from grants. */
-  allowsGrants?: boolean | undefined
+  guards?: ReadonlyMap<string, CheckedLog['guard'] | undefined>
   nowMs: number
   /** Reports only on this namespace. Pods of the others still take up room. */
   onlyNamespace?: string

@@ -12,7 +12,7 @@ export function fenceRecoveryMs(scenario: Scenario, hasOnlyMirrors = false, verd
   const { facts, site, failure } = scenario
   const log = facts.siteLogs.get(site)
   const waitMs = log === 'planned' ? fenceWaitMs() : log?.fenceWaitsMs?.[failure.node ?? '']
-  const mode = modeOf({ hasLevel: log === 'planned' ? facts.allowsGrants === true : undefined, waitMs })
+  const mode = modeOf({ waitMs })
   const isPromptPair =
     log === 'planned'
       ? serversOf(site, facts).length === 2 && siteArbiter(facts.siteSpecs.get(site)).kind !== 'router'

@@ -46,15 +46,15 @@ export interface SiteReport {
   cut: Finding[]
   /** What would not survive the death of one of its nodes. */
   nodeFailure: Finding[]
-  /** What else would not survive a death during a cut. Release 0.3.0 lacks this field and those below. */
-  nodeFailureDuringCut?: Finding[]
+  /** What else would not survive a death during a cut. */
+  nodeFailureDuringCut: Finding[]
   /** For each workload and failure. */
-  predictions?: Prediction[]
+  predictions: Prediction[]
   /** Only for a site that has a site log and several servers. */
   thirdVote?: ThirdVote
-  /** Empty if the standby is ready. Only for several servers with workloads in a bound namespace, and since release 0.5.0. */
+  /** Empty if the standby is ready. Only for several servers with workloads in a bound namespace. */
   standby?: StandbyGap[]
-  /** The present state, as in `skein health`. Since release 0.5.0. */
+  /** The present state, as in `skein health`. */
   status?: ServerStatus
   nodes?: { name: string; status?: ServerStatus }[]
 }

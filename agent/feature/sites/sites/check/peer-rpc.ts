@@ -5,11 +5,11 @@ import { fenceWaitsOf, type GuardHealth } from '../../fencing/index.ts'
 export interface CheckedLog extends SiteLogStatus {
   /** For each server whose lease comes from grants, the silence that completes its fence. */
   fenceWaitsMs?: Record<string, number> | undefined
-  /** Of the server that responds. Release 0.4.0 does not report it. */
-  guard?: GuardHealth | undefined
+  /** Of the server that responds. */
+  guard: GuardHealth
 }
 
-export const checkedLogOf = (own: OwnSiteLog | undefined, guard?: GuardHealth): CheckedLog | null =>
+export const checkedLogOf = (own: OwnSiteLog | undefined, guard: GuardHealth): CheckedLog | null =>
   own ? { ...own.status, fenceWaitsMs: fenceWaitsOf(own.records), guard } : null
 
 /** Null if the node has no site log. */

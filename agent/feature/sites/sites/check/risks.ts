@@ -101,7 +101,7 @@ export const zoneLoss = defineRisk(
 
 /** @param isComplete whether all servers are ready. Otherwise the findings would advise changes that the server's return makes needless. */
 export function siteRisks(report: SiteReport, isComplete: boolean): RiskFindings['risks'] {
-  const { site, cut, nodeFailure, nodeFailureDuringCut = [], standby = [] } = report
+  const { site, cut, nodeFailure, nodeFailureDuringCut, standby = [] } = report
   const gaps = [...Map.groupBy(standby, ({ node, code }) => `${node}/${code}`)].map(([subject, own]) => ({
     ...standbyGap(subject, own),
     repeats: { code: 'standby-not-ready', subject: '', node: own[0]!.node },

@@ -4,7 +4,7 @@ import type { Finding, SiteReport, StandbyGap } from './finding.ts'
 import { type Prediction, subjectOf, type ThirdVote, worst } from './prediction.ts'
 
 export function reportText(report: SiteReport): string {
-  const { site, cut, nodeFailure, nodeFailureDuringCut, predictions = [], thirdVote, standby } = report
+  const { site, cut, nodeFailure, nodeFailureDuringCut, predictions, thirdVote, standby } = report
   return [
     `Site ${site}`,
     ...(report.nodes ?? []).flatMap(({ name, status }) => statusLines(`  ${name}`, status)),
@@ -13,7 +13,7 @@ export function reportText(report: SiteReport): string {
     ...(standby ? standbyLines(standby) : []),
     ...section('If it is cut off', cut),
     ...section('If a node dies', nodeFailure),
-    ...(nodeFailureDuringCut?.length ? section('If a node dies during a cut', nodeFailureDuringCut) : []),
+    ...(nodeFailureDuringCut.length > 0 ? section('If a node dies during a cut', nodeFailureDuringCut) : []),
   ].join('\n')
 }
 

@@ -39,7 +39,7 @@ export const command: CommandModule<Flags> = {
     if (isForAll(flags, namespace)) return runAll(flags, context)
     const progress = progressOf(context)
     const { site, steps } = await begin(flags, { namespace, site: flags.site }, progress)
-    const { notes, report, unprotected = [] } = await settled(flags, { namespace }, progress)
+    const { notes, report, unprotected } = await settled(flags, { namespace }, progress)
     const ok = unprotected.length === 0
     const result = { ok, namespace, site, steps, unprotected, notes, report }
     printResult(
@@ -57,9 +57,5 @@ function isForAll({ all = false, off, site }: Flags, namespace: string): boolean
   return all
 }
 
-const outlookText = ({
-  report,
-  notes,
-  unprotected = [],
-}: Pick<Protection, 'report' | 'notes' | 'unprotected'>): string =>
+const outlookText = ({ report, notes, unprotected }: Pick<Protection, 'report' | 'notes' | 'unprotected'>): string =>
   [reportText(report), '', ...notes, ...unprotected.map((line) => `Not protected: ${line}`)].join('\n')

@@ -5,10 +5,7 @@ import type { Protection } from './rpc.ts'
 
 const passing: (Finding['code'] | undefined)[] = ['image-missing', 'no-replica', 'no-site-log', 'vote-unavailable']
 
-export function remainderOf({
-  standby = [],
-  predictions = [],
-}: SiteReport): Required<Pick<Protection, 'awaited' | 'unprotected'>> {
+export function remainderOf({ standby = [], predictions }: SiteReport): Pick<Protection, 'awaited' | 'unprotected'> {
   const awaited = standby.filter(({ code }) => passing.includes(code))
   // The standby's gaps tell a vote that will come from one that will not.
   const stopping = predictions

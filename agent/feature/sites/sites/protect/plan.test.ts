@@ -65,15 +65,15 @@ const before: ClusterFacts = {
   siteLogs: new Map(),
   nowMs: 1e12,
 }
-function plan(changes: Partial<ClusterFacts> = {}, levelObstacle?: string) {
+function plan(changes: Partial<ClusterFacts> = {}) {
   const facts = { ...before, ...changes }
-  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts, levelObstacle)
+  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts)
 }
 const check = (facts: ClusterFacts) => checkSite(summarize(facts.nodes, [], facts.voters).at(-1)!, facts)
 /** For a cut, each node's death, and each death during a cut: `-`, SECONDS/LOSS, or the code of a stop. */
 const outcomes = (facts: ClusterFacts): string =>
   check(facts)
-    .predictions!.map(({ code, seconds, lossSeconds }) => code ?? (seconds ? `${seconds}/${lossSeconds}` : '-'))
+    .predictions.map(({ code, seconds, lossSeconds }) => code ?? (seconds ? `${seconds}/${lossSeconds}` : '-'))
     .join(' ')
 const withSpec = (spec: SiteSpec) => ({ siteSpecs: new Map([['shop', spec]]) })
 const witness = (host: string) => withSpec({ witness: `${'0'.repeat(64)}@${host}:1` })
@@ -82,20 +82,18 @@ const running = (...voters: string[]) => ({
 })
 
 test.each<[string, Partial<ClusterFacts>, string]>([
-  ['the default third vote', {}, '- - 50/10 - no-third-vote'],
-  ['the router', withSpec({ tieBreaker: 'router' }), '- - 50/10 - 50/10'],
-  ['grants', { allowsGrants: true }, '- - 35/10 - no-third-vote'],
-  ['grants and the router', { allowsGrants: true, ...withSpec({ tieBreaker: 'router' }) }, '- - 45/10 - 45/10'],
-  ['a local witness', witness('192.168.2.9'), '- - 50/10 - 50/10'],
-  ['a remote witness', witness('192.168.1.9'), '- - 50/10 - no-third-vote'],
-  ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 50/10 no-third-vote 50/10'],
-  ['a third server', { nodes: [a, b, node('c'), office] }, '- - 50/10 - - 50/10 -'],
-  ['DRBD', { nodes: mirroring }, '- 20/0 50/0 20/0 no-third-vote'],
+  ['the default third vote', {}, '- - 35/10 - no-third-vote'],
+  ['the router', withSpec({ tieBreaker: 'router' }), '- - 45/10 - 45/10'],
+  ['a local witness', witness('192.168.2.9'), '- - 35/10 - 35/10'],
+  ['a remote witness', witness('192.168.1.9'), '- - 35/10 - no-third-vote'],
+  ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 35/10 no-third-vote 35/10'],
+  ['a third server', { nodes: [a, b, node('c'), office] }, '- - 45/10 - - 45/10 -'],
+  ['DRBD', { nodes: mirroring }, '- 20/0 23/0 20/0 no-third-vote'],
   ['a cluster of two', { nodes: [a, b], voters: ['b'] }, '- - no-third-vote - no-third-vote'],
   [
     'a cluster of two and a witness',
     { nodes: [a, b], voters: ['a', 'b'], ...witness('192.168.2.9') },
-    '- - 50/10 - 50/10',
+    '- - 35/10 - 35/10',
   ],
 ])('the cost of each failure with %s', (_name, changes, expected) => {
   expect(outcomes(plan(changes).after)).toBe(expected)
@@ -131,7 +129,7 @@ test('a stale copy delays or stops the other applications of its namespace', () 
 })
 
 test('the text has the costs and the risk of the router', () => {
-  expect(reportText(check(plan().after))).toMatch(/app\/db +continues +down 50 s, loses 10 s of data +stops if b dies/)
+  expect(reportText(check(plan().after))).toMatch(/app\/db +continues +down 35 s, loses 10 s of data +stops if b dies/)
   expect(reportText(check(plan(withSpec({ tieBreaker: 'router' })).after))).toContain('Two writers:  possible if')
 })
 
@@ -242,7 +240,6 @@ test('a copy becomes a mirror once both servers have DRBD', () => {
   expect(plan(protectedShop({}))).toMatchObject({ steps: [], notes: [expect.stringContaining('cannot use DRBD')] })
   const shop = protectedShop({ nodes: mirroring })
   const { spec, status } = shop.storage.get('app/data')!.volume!
-  expect(plan(shop, 'upgrade o')).toMatchObject({ mirrors: [], awaited: [] })
   expect(plan(shop)).toMatchObject({ mirrors: ['pvc-data'], awaited: ['the mirror of data'] })
   expect(plan(plan(shop).after)).toMatchObject({ steps: [], awaited: [] })
   Object.assign(spec, { prefersMirror: true, mirrorRequest: '1' })

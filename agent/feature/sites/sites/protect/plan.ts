@@ -54,7 +54,6 @@ export function siteFor(namespace: string, wanted: string | undefined, facts: Cl
 
 /**
  * Throws AdminRefusal with all obstacles.
- * @param levelObstacle what keeps the cluster from turning copies into mirrors
  * @param keepsFolders leaves out the PVCs that chose the class local-path
  */
 export function planProtection(
@@ -62,7 +61,6 @@ export function planProtection(
   site: string,
   storageClass: StorageClass,
   facts: ClusterFacts,
-  levelObstacle?: string,
   keepsFolders = false,
 ): Plan {
   const servers = serversOf(site, facts)
@@ -118,7 +116,7 @@ export function planProtection(
       continue
     }
     const { mirrored, step, note } = volume
-      ? planMirror(volume, planned, planner, levelObstacle ?? podObstacle(volume, facts, planner))
+      ? planMirror(volume, planned, planner, podObstacle(volume, facts, planner))
       : {}
     if (note) plan.notes.push(note)
     if (step) {

@@ -9,12 +9,12 @@ export interface Protection {
   steps: string[]
   /** The PVCs to convert, as NAMESPACE/NAME. */
   conversions: string[]
-  /** The Volumes to turn into mirrors. Each has a step, which remains until its mirror is placed. Release 0.4.0 lacks this field. */
-  mirrors?: string[]
+  /** The Volumes to turn into mirrors. Each has a step, which remains until its mirror is placed. */
+  mirrors: string[]
   /** What must still happen by itself before the namespace is protected. */
   awaited: string[]
-  /** What stays unprotected, and why. Release 0.4.0 lacks this field. */
-  unprotected?: string[]
+  /** What stays unprotected, and why. */
+  unprotected: string[]
   notes: string[]
   /** The site's check, as it will be when nothing remains or is awaited. */
   report: SiteReport
@@ -28,7 +28,7 @@ const request = {
 
 export const planProtectionCall = adminCall('protect-plan', request).reads().returns<Protection>()
 
-/** Binds the namespace, changes the policies and starts the conversions. Release 0.4.0 leaves the conversions to the caller. */
+/** Binds the namespace, changes the policies and starts the conversions. */
 export const protectCall = adminCall('protect', request).logs('namespace', 'site').returns<Protection>()
 
 export interface AllProtection {

@@ -1,5 +1,4 @@
 /** When a namespace may be bound to a site, and unbound. Pure. */
-import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import { siteLabel, siteNamePattern, siteNameRule, siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import { type Site, sites } from '../../../../../api/object/site-kind.ts'
@@ -10,7 +9,6 @@ import type { Node, PersistentVolume, Pod, Service } from '../../../../../api/sc
 import { nameOf } from '../../../../control/object/meta.ts'
 import { matchesNodeSelector } from '../../../../control/object/node-selector.ts'
 import { phaseOf } from '../../../../control/object/pod.ts'
-import { reportAnnotation, reportOf } from '../../../../network/ownership/node-report.ts'
 
 type View = Pick<ClusterView, 'get' | 'list'>
 
@@ -30,20 +28,12 @@ export const hasAllNodes = (site: string, all: readonly KubernetesObject[]): boo
 const nodesIn = (view: View, site: string): Node[] =>
   (view.list(nodes) as Node[]).filter((node) => siteOf(node) === site)
 
-/** The feature level says nothing about edge nodes. */
-const isOldEdgeNode = (node: Node): boolean =>
-  isEdgeNode(node) &&
-  node.metadata?.annotations?.[reportAnnotation] !== undefined &&
-  !reportOf(node).publishesCapabilities
-
 /** Why the namespace cannot be bound to the site, and what to do. */
 export function bindingRefusal(view: View, namespace: string, site: string): string | undefined {
   if (systemNamespaces.includes(namespace))
     return 'it serves the whole cluster: protect the namespace of an application'
   if (!siteNamePattern.test(site)) return `a site's name has ${siteNameRule}`
   const own = nodesIn(view, site)
-  const old = own.filter(isOldEdgeNode).map(nameOf)
-  if (old.length > 0) return `the site's edge nodes need this release: upgrade ${old.join(', ')}`
   const [first, ...others] = [...volumesElsewhere(view, namespace, own), ...podsElsewhere(view, namespace, site, own)]
   return others.length > 0 ? `${first} (and ${others.length} more)` : first
 }
