@@ -82,7 +82,7 @@ await measure('undo', 'undo --last --yes', async (turn) => {
   const patch = { method: 'PATCH', headers, body: '{"spec":{"replicas":3}}' }
   for (const name of names(100)) {
     const request = new Request(`https://api/apis/apps/v1/namespaces/shop/deployments/${name}`, patch)
-    await t.server.handle(request, { name: 'ann', groups: ['system:masters'] })
+    await t.server.handle(request, { name: 'admin', groups: ['system:masters'] })
   }
 })
 await t.stop()

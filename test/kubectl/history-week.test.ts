@@ -141,7 +141,8 @@ test('Wednesday: the pod that is gone is still explained; a database is scaled d
   expect(await inShop('why', 'pod/db-1')).toMatch(
     /^Pod shop\/db-1 was deleted .*\n {2}because StatefulSet shop\/db .* by carl with `kubectl scale`: spec.replicas is 1, 2 before/,
   )
-  await inShop('undo', '--last', '--yes')
+  const { err } = await t.skein('undo', '--last', '--yes', '-n', 'shop')
+  await t.told('undo', /by carl: to revert it, run skein undo (\d+) --command/.exec(err)![1]!, '--command', '--yes')
   await running('db', '1Gi', '1Gi')
 })
 

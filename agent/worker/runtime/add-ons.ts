@@ -50,10 +50,14 @@ export function policyBypass(cniDirectory: string, podCidr: string, podIps: read
   const effect = `NetworkPolicies cannot apply, because the CNI configuration ${used}`
   if (!contains(parseCidr(podCidr), addressOf(ip)))
     return `${effect} gave this pod the address ${ip}: let it use the Node's spec.podCIDR, ${podCidr}`
+  return hasHostRoute(ip) ? undefined : `${effect} gave the host no route to ${ip}/32: chain it after the plugin ptp`
+}
+
+/** Whether this host has a route to this IPv4 address alone. */
+export function hasHostRoute(ip: string): boolean {
   const destination = Buffer.from(addressOf(ip)).reverse().toString('hex').toUpperCase()
   const routes = readFileSync('/proc/net/route', 'utf8')
     .split('\n')
     .map((line) => line.split('\t'))
-  const isRouted = routes.some((fields) => fields[1] === destination && fields[7] === 'FFFFFFFF')
-  return isRouted ? undefined : `${effect} gave the host no route to ${ip}/32: chain it after the plugin ptp`
+  return routes.some((fields) => fields[1] === destination && fields[7] === 'FFFFFFFF')
 }

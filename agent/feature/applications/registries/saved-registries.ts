@@ -10,6 +10,19 @@ interface Stored {
   configs: [string, HostConfig][]
 }
 
+/** Undefined without a readable copy. */
+export function readSavedRegistries(path: string): { text: string; file: string; registries: Registries } | undefined {
+  try {
+    const text = readFileSync(path, 'utf8')
+    const { format, file, mirrors, configs } = JSON.parse(text) as Stored
+    return format === 1
+      ? { text, file, registries: { mirrors: new Map(mirrors), configs: new Map(configs) } }
+      : undefined
+  } catch {
+    return undefined
+  }
+}
+
 /** The settings in effect from the node's file, kept for a start with a broken file. They include passwords. */
 export class SavedRegistries {
   readonly #path: string
@@ -21,15 +34,11 @@ export class SavedRegistries {
     this.#file = file
   }
 
+  /** Without a readable copy, faulty entries fail their pulls. */
   read(): Registries | undefined {
-    try {
-      this.#text = readFileSync(this.#path, 'utf8')
-      const { format, file, mirrors, configs } = JSON.parse(this.#text) as Stored
-      return format === 1 && file === this.#file ? { mirrors: new Map(mirrors), configs: new Map(configs) } : undefined
-    } catch {
-      // Without a readable copy, faulty entries fail their pulls.
-      return undefined
-    }
+    const saved = readSavedRegistries(this.#path)
+    this.#text = saved?.text
+    return saved?.file === this.#file ? saved.registries : undefined
   }
 
   /** Touches the disk only after an edit of the settings, so it may block. Undefined deletes the copy. */

@@ -94,7 +94,7 @@ export function readPublications(
   const sorted = all.toSorted((one, other) => (age(one) < age(other) ? -1 : 1))
   const owners = portHolders(sorted, access.portOwners?.())
   const claim = (route: Route, { object }: Published): string | undefined => {
-    if (typeof route === 'string') return hostOwners.publishRefusal(route, object, true)
+    if (typeof route === 'string') return hostOwners.publishRefusal(route, object)
     const owner = `the service ${keyOf(object)}`
     return owners.get(route) === owner
       ? undefined

@@ -147,7 +147,8 @@ test('the volume of a Terminating PVC is retained first, and a second undo binds
   expect(first.unfinished).toMatchObject([
     { name: 'a', message: expect.stringContaining(`skein undo ${revision} again`) },
   ])
-  expect(await obstacles({ last: true })).toContain(`Volume ${volume} keeps the data`)
+  const { digest } = await t.reverse({ last: true }, undefined, true)
+  expect(await obstacles({ last: true, digest })).toContain(`Volume ${volume} keeps the data`)
   await t.patch(deployments, 'web', { spec: { replicas: 0 } })
   expect((await t.reverse({ revision })).unfinished).toBeUndefined()
   expect([await t.volumeOf('a'), t.data()]).toEqual([volume, [volume]])

@@ -106,10 +106,15 @@ export class HostOwners {
     return `the host ${name} belongs to the older ${claimantOf(older, name)}: ${advice(object)}`
   }
 
+  /** Whether the name itself, or a wildcard that matches it, has an owner. */
+  hasOwner(name: string): boolean {
+    return this.#holdingOf(name, true) !== undefined
+  }
+
   /** Why the object may not publish the name. That exposes the owner's paths too, which an Ingress's guests may not do. */
-  publishRefusal(name: string, object: KubernetesObject, needsOwner = false): string | undefined {
+  publishRefusal(name: string, object: KubernetesObject): string | undefined {
     const holding = this.#holdingOf(name, true)
-    if (!holding) return needsOwner ? `no Ingress or route has the host ${name}: add it to one` : undefined
+    if (!holding) return `no Ingress or route has the host ${name}: add it to one`
     const { object: owner, isRecorded } = holding.first
     const isAllowed =
       owner.kind === 'Ingress' || owner.kind === 'IngressRoute'
