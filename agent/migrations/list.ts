@@ -1,9 +1,18 @@
+import { backupSettings } from './backup-settings.ts'
 import { configKeys } from './config-keys.ts'
 import type { Migration } from './migration.ts'
+import { safeguards } from './safeguards.ts'
 import { secretsEncryption } from './secrets-encryption.ts'
+import { siteArpTargets } from './site-arp-targets.ts'
 
 /** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
-export const migrations: readonly Migration[] = [configKeys, secretsEncryption]
+export const migrations: readonly Migration[] = [
+  configKeys,
+  secretsEncryption,
+  safeguards,
+  backupSettings,
+  siteArpTargets,
+]
 
 export const configMigrations = migrations.filter((migration) => 'migrateConfig' in migration)
 export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)
