@@ -22,16 +22,16 @@ jobs:
   # Reports bundled programs that have a newer version.
   inputs:
     if: github.event_name == 'schedule'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-26.04
     container: debian:13
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: scripts/lock --check
 
   tests:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-26.04
     # GitHub's limit for a job.
     timeout-minutes: 360
     container:
@@ -55,12 +55,12 @@ jobs:
         run: |
           rm -rf /host/unused/*/*
           nsenter --net=/host/proc/1/ns/net sysctl net.ipv4.neigh.default.gc_thresh3=16384 net.ipv4.neigh.default.gc_thresh2=8192
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
       # The workflow cannot commit, so a cache carries its results to the next night and to the release.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         id: results
         with:
           path: ${{ env.RESULTS }}
@@ -73,7 +73,7 @@ jobs:
         run: |
           { scripts/lock --check || true; scripts/test --release --list; } | tee "$RUNNER_TEMP/gate"
           if grep -E 'OUTDATED|UNKNOWN|blocks a release' "$RUNNER_TEMP/gate"; then exit 1; fi
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # Only these programs go on the PATH, so that the environment's other tools do not hide Debian's.
@@ -82,7 +82,7 @@ jobs:
           micromamba create --yes --quiet --prefix /opt/clients --override-channels --channel conda-forge openjdk=25 maven python=3.15
           ln --symbolic /opt/clients/bin/java /opt/clients/bin/javac /opt/clients/bin/mvn /opt/clients/bin/python3.15 /usr/local/bin
       # A cache cannot change, and each night builds other programs, so each run saves its own. A tag can read those of the default branch.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         id: programs
         with:
           path: ${{ env.PROGRAMS }}
@@ -94,12 +94,12 @@ jobs:
         timeout-minutes: 320
         env:
           ARGUMENTS: ${{ inputs.arguments || '--rotation --minutes 210' }}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: always() && steps.tests.outcome != 'skipped'
         with:
           path: ${{ env.RESULTS }}
           key: ${{ steps.results.outputs.cache-primary-key }}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: always() && steps.tests.outcome != 'skipped'
         with:
           path: ${{ env.PROGRAMS }}
@@ -107,7 +107,7 @@ jobs:
       # A colon in one path, as in the logs of a failed step, would fail the whole upload.
       - run: tar --create --gzip --ignore-failed-read --file logs.tar.gz dist/release-tests dist/drill
         if: always()
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: long-tests-${{ github.run_attempt }}

@@ -19,13 +19,13 @@ env:
 jobs:
   # Finds in minutes what would otherwise fail after hours of tests.
   check:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     environment: release
     container: debian:13
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates gh git openssh-client zstd && git config --global --add safe.directory '*'
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: The tag must name the version in package.json, and have no release yet
@@ -42,7 +42,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
       # Carries the locked packages to the build, because Debian may replace one of them during the tests.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/skein/debian
           key: locked-packages-${{ hashFiles('scripts/inputs.lock') }}
@@ -67,7 +67,7 @@ jobs:
 
   build:
     needs: [test, gate]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-26.04
     timeout-minutes: 180
     environment: release
     container: debian:13
@@ -75,11 +75,11 @@ jobs:
       contents: write
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates gh git openssh-client zstd && git config --global --add safe.directory '*'
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # The build compares these files with the lock file. It restores no compiled programs, which it could not verify.
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: ~/.cache/skein/debian
           key: locked-packages-${{ hashFiles('scripts/inputs.lock') }}
