@@ -66,11 +66,28 @@ function askDebian(wanted: PackageName[]): DebianPackage[] {
 
 const check = (some: Lock = lock): Promise<LockCheck> => checkLock(some, { variables, askDebian })
 
-test('newer minor releases and pre-releases do not count', async () => {
-  for (const name of ['runc', 'bun'] as const) published[name] = [locked(name), `${later(name)}-rc.1`, nextMinor(name)]
+test('pre-releases do not count, nor do newer minor releases of a program that follows a branch', async () => {
+  for (const name of ['containerd', 'runc', 'kubectl', 'helm'] as const)
+    published[name] = [locked(name), `${later(name)}-rc.1`, nextMinor(name)]
+  for (const name of ['restic', 'bun'] as const) published[name] = [locked(name), `${nextMinor(name)}-rc.1`]
   const { state, blockers, text } = await check()
   expect([state, blockers]).toEqual(['current', []])
   expect(text.match(/ current$/gm)).toHaveLength(8)
+})
+
+test('a newer minor release blocks a release if the program has no maintained branches', async () => {
+  const names = programNames.filter((name) => ['bun', 'restic', 'containernetworking-plugins'].includes(name))
+  expect(names).toHaveLength(3)
+  for (const name of names) published[name] = [locked(name), later(name), nextMinor(name)]
+  expect((await check()).blockers).toEqual(
+    names.map((name) => expect.stringContaining(`update ${name} to ${nextMinor(name)}`)),
+  )
+})
+
+test('a reason for a locked version that the registry lacks does not hide a newer minor release', async () => {
+  published.restic = ['0.1.0', nextMinor('restic')]
+  const { blockers } = await check(lockWith(`keep restic ${locked('restic')} ${locked('restic')} Checked.`))
+  expect(blockers).toEqual([expect.stringContaining(`update restic to ${nextMinor('restic')}`)])
 })
 
 test('a newer patch release of each program blocks a release', async () => {

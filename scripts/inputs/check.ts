@@ -34,11 +34,18 @@ function judge(lock: Lock, name: ProgramName, newest: string | undefined): Findi
   return { name, state: 'UNKNOWN', remark }
 }
 
-function newestPatch(locked: string, versions: readonly string[]): string | undefined {
+/**
+ * These projects publish fixes for earlier minor releases too. The others fix only their newest release. Helm is listed
+ * because each of its minor releases is tied to one version of the Kubernetes libraries, which it shares with kubectl.
+ */
+const followsBranch: ReadonlySet<ProgramName> = new Set(['containerd', 'runc', 'kubectl', 'helm'])
+
+function newestRelease(name: ProgramName, locked: string, versions: readonly string[]): string | undefined {
   if (versions.length === 0) throw new Error('it lists no versions')
   const minor = (version: string) => /^(\d+\.\d+)\.\d+$/.exec(version)?.[1]
-  const patches = versions.filter((version) => minor(version) === minor(locked) && !isOlder(version, locked))
-  return patches.sort(Bun.semver.order).at(-1)
+  const releases = versions.filter((version) => minor(version) !== undefined && !isOlder(version, locked))
+  const candidates = followsBranch.has(name) ? releases.filter((version) => minor(version) === minor(locked)) : releases
+  return candidates.sort(Bun.semver.order).at(-1)
 }
 
 /** Debian applies HAProxy's fixes to the version of its suite, so each new package counts as a patch release. */
@@ -55,7 +62,8 @@ export async function checkLock(
 ): Promise<LockCheck> {
   let debian: DebianPackage[] | undefined
   const find = async (name: ProgramName): Promise<string | undefined> => {
-    if (name !== 'haproxy') return newestPatch(lockedVersion(lock, name), await publishedVersions(name, variables))
+    if (name !== 'haproxy')
+      return newestRelease(name, lockedVersion(lock, name), await publishedVersions(name, variables))
     debian = debianEntries(lock, false, askDebian)
     return newestHaproxy(lock, debian)
   }
@@ -71,7 +79,7 @@ export async function checkLock(
   const rows = findings.map(({ name, newest = '-', state }) => [name, lockedVersion(lock, name), newest, state])
   const packages = changes(lock, debian?.filter(({ name }) => name !== 'haproxy') ?? [])
   const text = [
-    tableText(['PROGRAM', 'LOCKED', 'NEWEST PATCH', 'STATE'], rows),
+    tableText(['PROGRAM', 'LOCKED', 'NEWEST', 'STATE'], rows),
     ...findings.flatMap(({ remark }) => remark ?? []),
     ...(packages.length > 0 ? [describeChanges(packages)] : []),
   ].join('\n')

@@ -17,7 +17,7 @@ export interface LockedInput {
   path: string
 }
 
-/** The programs that a release must have in their newest patch release. */
+/** The programs that a release must have in their newest version. */
 export const programNames = [
   'containerd',
   'runc',
@@ -48,7 +48,7 @@ export interface Lock {
 const heading = `# The inputs of the build. scripts/lock writes this file.
 # Columns: source, name, version, architecture, SHA-256, path. The hash is that of the file at the path.
 # For Go and npm, that file has the version and the hash of every module or package.
-# To keep a program that has a newer patch release, add this line: keep PROGRAM VERSION NEWEST-VERSION REASON
+# To keep a program that has a newer release, add this line: keep PROGRAM VERSION NEWEST-VERSION REASON
 `
 
 export const packageKey = ({ suite, name, architecture }: PackageName): string => `${suite}/${name}:${architecture}`

@@ -1,4 +1,4 @@
-/** The bundled programs whose patch releases a release must follow: their locked versions, and the published ones. */
+/** The bundled programs that must be current for a release: their locked versions, and the published ones. */
 
 import { isOlder } from '../debian/version.ts'
 import { clientsPin, clientVersions, goPins, helmModule } from '../payload/go-pins.ts'
