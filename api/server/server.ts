@@ -232,7 +232,7 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
   const plugins = admissionPlugins(api.registry, authorizer, withAccounts, log.child('admission'))
   for (const plugin of [...plugins, auditPolicyCheck]) api.registry.admission.add(plugin)
   api.actions.add('', 'serviceaccounts', 'token', requestToken(tokens))
-  const version = options.version ?? versionInfo({ version: '0.1.0', commit: '', date: '' })
+  const version = options.version ?? versionInfo({ version: '0.0.0', commit: '', date: '' })
   const first = options.listen[0]
   const serverAddress = first ? `${first.host}:${first.port}` : ''
   const inFlight = new InFlight(50_000)

@@ -110,9 +110,6 @@ func (job request) readHistory() (history, *storage.Storage, error) {
 
 // Takes the objects of keptKinds out of the last revision, so that an uninstall leaves them. A later release of the same name adopts them.
 func (job request) releaseData() error {
-	if !job.KeepsData {
-		return nil
-	}
 	past, store, err := job.readHistory()
 	last := past.last()
 	if last == nil {

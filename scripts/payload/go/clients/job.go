@@ -28,7 +28,7 @@ import (
 // JobRequest in agent/feature/applications/helm/request.ts describes the fields.
 type request struct {
 	Release, Namespace, Driver, Owner, Hash, FailurePolicy, ServerSide, Timeout, Version string
-	Uninstall, KeepsData, KeepsVersion, TakeOwnership, FollowsLatest                     bool
+	Uninstall, TakeOwnership, FollowsLatest                                              bool
 	SharesClusterObjects                                                                 bool
 	ForceConflicts                                                                       *bool
 	PullArguments, PullEnvironment, UpgradeArguments                                     []string
@@ -156,7 +156,7 @@ func (job request) install(ctx context.Context, past history) error {
 
 // The version of another chart means nothing, and a version that was never deployed may be the cause of the failure.
 func (job request) keepsVersionOf(installed *release.Release) bool {
-	return job.KeepsVersion && installed.Info.Status == common.StatusDeployed && len(job.PullArguments) > 0 &&
+	return installed.Info.Status == common.StatusDeployed && len(job.PullArguments) > 0 &&
 		filepath.Base(job.PullArguments[len(job.PullArguments)-1]) == installed.Chart.Name()
 }
 
