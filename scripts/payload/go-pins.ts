@@ -47,7 +47,7 @@ export const runtimeGoPins: readonly GoPin[] = [
     module: 'github.com/opencontainers/runc',
     licence: 'Apache-2.0',
     usesC: true,
-    programs: [{ name: 'runc', path: '', tags: [...commonTags, 'seccomp', 'runc_nocriu'] }],
+    programs: [{ name: 'runc', path: '', tags: [...commonTags, 'seccomp', 'runc_nocriu', 'godbus_no_tcp'] }],
   },
   {
     name: 'containernetworking-plugins',

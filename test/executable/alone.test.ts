@@ -6,8 +6,8 @@ import { goPins } from '../../scripts/payload/go-pins.ts'
 import { packagePins } from '../../scripts/payload/packages.ts'
 import { type Ended, executable, makeScratch, root, run } from './built.ts'
 
-/** Bun alone has 107 MB. */
-const largestExecutableBytes = 230_000_000
+/** Bun alone has 159 MB. */
+const largestExecutableBytes = 283_000_000
 /** Some 100 MB as a stream; with the unpacked payload in memory there would be 99 MB more. */
 const largestUnpackingRssBytes = 150_000_000
 
@@ -71,7 +71,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
         .sort(),
     )
     const runc = parts.find(({ name }) => name === 'runc')!
-    expect(isOlder(runc.version, '1.5.4')).toBe(false)
+    expect(isOlder(runc.version, '1.6.1')).toBe(false)
     expect(skeinAlone('version', '--parts').out.replaceAll(/ +/g, ' ')).toContain(`\nrunc ${runc.version}`)
   })
 

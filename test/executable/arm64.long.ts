@@ -59,7 +59,7 @@ describe('the executable for arm64', () => {
 
   test('its restic runs', async () => {
     const payload = { path: (name: string) => join(data, 'payload/current', name) }
-    expect(arm64(await unpackRestic(payload, join(scratch.path, 'restic')), 'version').out).toContain('restic 0.19')
+    expect(arm64(await unpackRestic(payload, join(scratch.path, 'restic')), 'version').out).toContain('restic 0.20')
   }, 300_000)
 
   test('its btrfs-progs run with their own libraries', async () => {

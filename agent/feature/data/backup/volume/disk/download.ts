@@ -37,7 +37,9 @@ export async function download(
     : { files: paced, id: backup.id, damaged: [] }
   const failed = new Set<string>()
   await restic
-    .run(files, ['restore', '--no-lock', '--sparse', `--target=${target}`, id], {
+    .run(files, ['restore', '--no-lock', '--sparse', '--target=/', id], {
+      // An edge node writes its own backups, so a backup's content is not trusted.
+      root: target,
       signal,
       progress: (done, total) => progress('restoring', done, total),
       onFailedItem: (path) => failed.add(path),

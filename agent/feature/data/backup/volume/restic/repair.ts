@@ -44,10 +44,12 @@ export async function repair(restic: Restic, files: RepositoryFiles, packs: read
   }
 }
 
-/** The IDs of the snapshots that lack data. */
+/** The IDs of the snapshots that lack data or are unreadable. */
 export async function findIncomplete(restic: Restic, files: RepositoryFiles): Promise<string[]> {
   const trial = new Overlay(files)
-  await restic.run(trial, ['repair', 'snapshots', '--forget'])
+  // restic fails at an unreadable snapshot, unless the command names it.
+  const ids = (await trial.list('snapshots')).map(({ name }) => name)
+  await restic.run(trial, ['repair', 'snapshots', '--forget', ...ids])
   return [...trial.removed].flatMap((file) => (file.startsWith('snapshots/') ? file.slice('snapshots/'.length) : []))
 }
 

@@ -5,6 +5,7 @@ import { startProgram } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import { linesOf } from '../../../../../framework/admin-socket/client.ts'
 import type { RepositoryFiles } from './files.ts'
+import { confined, unconfined } from './placement.ts'
 import { serveRest } from './rest-server.ts'
 
 export interface ResticOptions {
@@ -20,6 +21,8 @@ export interface ResticOptions {
 
 export interface RunOptions {
   cwd?: string
+  /** Confines restic to this directory, which it sees as `/`. Replaces `cwd`. */
+  root?: string
   signal?: AbortSignal
   progress?(doneBytes: number, totalBytes: number): void
   /** Gets the lines of output that are not JSON. */
@@ -48,7 +51,7 @@ const commonFlags = [
 class LockedError extends Error {}
 class CacheError extends Error {}
 
-/** restic 0.19 has no exit codes for these failures of the node's own disk. */
+/** restic 0.20 has no exit codes for these failures of the node's own disk. */
 const noCache = /^unable to open cache/
 const noSpace = /no space left on device|disk quota exceeded/
 
@@ -83,7 +86,7 @@ export class Restic {
     }
   }
 
-  /** A full disk or a power cut leaves an empty version file, with which restic 0.19 never opens the repository again. */
+  /** A full disk or a power cut leaves an empty version file, with which restic 0.20 never opens the repository again. */
   async #repairCache(): Promise<void> {
     const { directory } = this.#options
     for await (const path of new Bun.Glob('cache/*/version').scan({ cwd: directory, absolute: true }))
@@ -104,21 +107,24 @@ export class Restic {
     const failure = new AbortController()
     const signal = AbortSignal.any([failure.signal, this.#options.signal, options.signal ?? failure.signal])
     signal.throwIfAborted()
-    const socket = join(socketDirectory, crypto.randomUUID().slice(0, 4))
-    const stopServing = serveRest(socket, files, (error) => failure.abort(error))
+    const { root } = options
+    using placement =
+      root === undefined ? unconfined(program, directory, socketDirectory) : confined(program, directory, root)
+    const { seen } = placement
+    const stopServing = serveRest(placement.socket, files, (error) => failure.abort(error))
     const env = {
-      RESTIC_REPOSITORY: `rest:http+unix://${socket}:/`,
+      RESTIC_REPOSITORY: `rest:http+unix://${seen.socket}:/`,
       RESTIC_PASSWORD: password,
-      RESTIC_CACHE_DIR: join(directory, 'cache'),
+      RESTIC_CACHE_DIR: join(seen.directory, 'cache'),
       RESTIC_PROGRESS_FPS: '1',
-      TMPDIR: directory,
+      TMPDIR: seen.directory,
       TZ: 'UTC',
       GOGC: '30',
       // A detached mount has no path that getcwd could return.
       PWD: '/proc/self/cwd',
     }
     try {
-      const command = [program, ...commonFlags, ...args]
+      const command = [...placement.command, ...commonFlags, ...args]
       const { cwd = directory } = options
       const child = startProgram(command, { cwd, env, signal, killSignal: 'SIGKILL', stderr: 'pipe' })
       const [output, reason, code] = await Promise.all([
