@@ -10,9 +10,9 @@ const root = mkdtempSync(join(tmpdir(), 'skein-slow-heartbeats-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** Three voters and two fed learners, all of which take slow heartbeats. */
-async function upgradedCluster(): Promise<TestLogs> {
+async function slowCluster(): Promise<TestLogs> {
   const cluster = new TestLogs(mkdtempSync(join(root, 'logs-')), ['1', '2', '3'])
-  for (const id of ['1', '2', '3', '4', '5']) cluster.network.upgraded.add(id)
+  cluster.network.reportsLinks = true
   await cluster.all()
   for (const id of ['4', '5']) await cluster.join(id)
   await cluster.changeVoters(['1', '2', '3'])
@@ -21,7 +21,7 @@ async function upgradedCluster(): Promise<TestLogs> {
 }
 
 test('a pulse reaches fed learners as identical routine datagrams, and so do their responses', async () => {
-  const cluster = await upgradedCluster()
+  const cluster = await slowCluster()
   const routine = new Map<string, { type: string; bytes: string }>()
   cluster.network.observe = (from, to, bytes, isRoutine) => {
     const datagram = decodeDatagram(bytes)
@@ -41,7 +41,7 @@ test('a pulse reaches fed learners as identical routine datagrams, and so do the
 }, 120_000)
 
 test("a learner's write makes the voters replace a leader that has gone silent", async () => {
-  const cluster = await upgradedCluster()
+  const cluster = await slowCluster()
   const leader = await cluster.leader()
   const alarms = new Set<string>()
   cluster.network.observe = (from, to, bytes) => {
@@ -54,17 +54,5 @@ test("a learner's write makes the voters replace a leader that has gone silent",
   expect(cluster.logs.get('4')!.leadership.leader).not.toBe(leader)
   cluster.network.heal(leader)
   expect(await cluster.caughtUp(leader)).toContain('after the power cut')
-  await cluster.close()
-}, 120_000)
-
-test('writes continue while a voter is downgraded and upgraded again', async () => {
-  const cluster = await upgradedCluster()
-  for (const isUpgraded of [false, true]) {
-    await cluster.stop('3')
-    cluster.network.upgraded[isUpgraded ? 'add' : 'delete']('3')
-    const log = await cluster.start('3')
-    await log.propose(Buffer.from(`upgraded: ${isUpgraded}`))
-    expect(await cluster.caughtUp('5')).toContain(`upgraded: ${isUpgraded}`)
-  }
   await cluster.close()
 }, 120_000)

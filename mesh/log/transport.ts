@@ -9,8 +9,6 @@ export interface Transport {
    * packet with others.
    */
   send(to: NodeId, datagram: Uint8Array, isRoutine?: boolean): void
-  /** Whether the node understands slow heartbeats and elections on demand. Absent: no node does. */
-  takesSlowHeartbeats?(node: NodeId): boolean
   /** The round-trip time to a node, including nodes that forward to it. Undefined if it was not measured. */
   roundTripMs?(node: NodeId): number | undefined
   /**
@@ -32,9 +30,8 @@ export interface Transport {
 
 /** The transport's knowledge in the core's units. Slow heartbeats need `onReachable`, which ends their back-offs. */
 export function pathsOf(transport: Transport, tickMs: number): Paths | undefined {
-  if (transport.takesSlowHeartbeats === undefined || transport.onReachable === undefined) return undefined
+  if (transport.onReachable === undefined) return undefined
   return {
-    takesSlowHeartbeats: (node) => transport.takesSlowHeartbeats?.(node) === true,
     roundTripTicks(node) {
       const roundTripMs = transport.roundTripMs?.(node)
       return roundTripMs === undefined ? undefined : roundTripMs / tickMs

@@ -71,7 +71,7 @@ export class Election {
     this.#firstRoundUntil = 0
     this.#awaitsWinner = false
     this.#leaderlessSince ??= state.now
-    const backsOff = this.#otherVoters().every((id) => state.takesSlowHeartbeats(id))
+    const backsOff = state.paths !== undefined
     this.#pauseTicks = backsOff ? state.retryTicks(state.now - this.#leaderlessSince, 0, 0) : 0
     this.#askForPreVotes()
   }
@@ -235,7 +235,7 @@ export class Election {
     const { state } = this.#components
     const { current } = state.membership
     const isAlive = hasMajority(current, (id) => id === state.id || state.progress.get(id)?.isActive === true)
-    for (const progress of state.progress.values()) progress.isActive &&= progress.isSlow
+    for (const progress of state.progress.values()) progress.isActive = false
     if (!isAlive) this.becomeFollower(state.term, null)
   }
 

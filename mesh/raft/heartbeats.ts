@@ -1,5 +1,5 @@
 import type { ComponentInterfaces } from './component-interfaces.ts'
-import { hasMajority, isVoter, votersOf } from './configuration.ts'
+import { hasMajority, isVoter } from './configuration.ts'
 import type { Index, NodeId } from './entry.ts'
 import type { Announcement } from './message.ts'
 import type { Progress } from './progress.ts'
@@ -18,8 +18,6 @@ export class Heartbeats {
   #fixedAt = 0
   /** The `requiredIndex` for which fed learners were last sent the configuration. */
   #configurationIndex: Index = 0
-  /** All other voters are on slow heartbeats. */
-  areVotersSlow = false
 
   constructor(components: ComponentInterfaces) {
     this.#components = components
@@ -31,15 +29,13 @@ export class Heartbeats {
     this.#configurationIndex = state.membership.requiredIndex
   }
 
-  /** Chooses each member's timing, and announces a new interval at once. */
+  /** Chooses each member's interval, and announces a new interval at once. */
   review(): void {
     const { state } = this.#components
-    const { current } = state.membership
-    const takes = (id: NodeId): boolean => id === state.id || state.takesSlowHeartbeats(id)
-    this.areVotersSlow = votersOf(current).every(takes)
-    const voterTicks = this.areVotersSlow ? state.limits.slowVoterTicks : 0
+    if (state.paths === undefined) return
+    const { slowVoterTicks, slowLearnerTicks } = state.limits
     for (const [id, progress] of state.progress) {
-      const ticks = isVoter(current, id) ? voterTicks : takes(id) ? state.limits.slowLearnerTicks : 0
+      const ticks = isVoter(state.membership.current, id) ? slowVoterTicks : slowLearnerTicks
       if (ticks === progress.intervalTicks) continue
       progress.changeInterval(ticks)
       this.#request(id, progress)
@@ -62,7 +58,7 @@ export class Heartbeats {
       if (state.now >= this.#noticeAt(id, progress)) this.notify(id, progress)
     }
     const isActive = (id: NodeId): boolean => id === state.id || state.progress.get(id)?.isActive === true
-    if (this.areVotersSlow && !hasMajority(state.membership.current, isActive)) {
+    if (state.paths !== undefined && !hasMajority(state.membership.current, isActive)) {
       election.becomeFollower(state.term, null)
     }
   }
@@ -71,7 +67,7 @@ export class Heartbeats {
   get dueAt(): number {
     const { state, reads } = this.#components
     // A busy leader ticks steadily. It then notices its own stalls, and a write does not look at every member.
-    if (!this.areVotersSlow || state.commit < state.log.lastIndex || reads.round > 0) return state.now + 1
+    if (state.paths === undefined || state.commit < state.log.lastIndex || reads.round > 0) return state.now + 1
     let dueAt = Number.POSITIVE_INFINITY
     for (const [id, progress] of state.progress) {
       const inactiveAt = progress.isActive ? Math.max(this.#inactiveAt(progress), state.now + 1) : dueAt
@@ -108,7 +104,7 @@ export class Heartbeats {
     }
   }
 
-  /** Sends a heartbeat at once to a member that asked for one, or whose link changed. It may have restarted with another release. */
+  /** Sends a heartbeat at once to a member that asked for one, or whose link changed. */
   greet(id: NodeId): void {
     const { state } = this.#components
     const progress = state.progress.get(id)

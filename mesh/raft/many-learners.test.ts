@@ -11,7 +11,7 @@ function fedLearners(count: number) {
     for (const message of [...sendNow, ...send])
       if (message.type === 'feed' && message.configuration !== null) told.push(message.to)
   })
-  for (const id of ['1', ...learners]) group.upgraded.add(id)
+  group.hasSlowHeartbeats = true
   group.add('1', { voters: ['1'], outgoing: [], learners: [] })
   for (const id of learners) group.add(id, emptyConfiguration)
   group.elect('1')

@@ -46,7 +46,6 @@ export const defaultLimits: Limits = {
 
 /** What the transport knows about other nodes. The answers may change at any time, and affect only timing. */
 export interface Paths {
-  takesSlowHeartbeats(node: NodeId): boolean
   /** Undefined if it was not measured. */
   roundTripTicks(node: NodeId): number | undefined
   /** A counter that changes whenever anything arrives from the node, including parts of a message. */
@@ -72,6 +71,6 @@ export interface RaftOptions {
   /** Uniform in [0, 1). */
   random: () => number
   limits?: Partial<Limits>
-  /** Absent: all nodes use fixed timing. */
+  /** Absent: fixed timing, for a transport that cannot report new links. All nodes of a log must agree. */
   paths?: Paths
 }

@@ -114,7 +114,7 @@ export class Progress {
   }
 
   changeInterval(ticks: number): void {
-    // Fixed timing clears the flag at each quorum check, so it says nothing yet.
+    // A member counts as active until it has missed its first heartbeat.
     if (!this.isSlow) this.isActive = true
     this.intervalTicks = ticks
     this.knowsInterval = false

@@ -65,7 +65,7 @@ export class Raft {
     }
     if (state.now - state.timerAt >= state.limits.electionTicks) {
       state.timerAt = state.now
-      if (!heartbeats.areVotersSlow) election.checkQuorum()
+      if (state.paths === undefined) election.checkQuorum()
       if ((state.role as string) !== 'leader') return
     }
     transfer.tick()

@@ -16,8 +16,6 @@ export interface BarrierRequest {
  * Every entry that the node ever acknowledged is before the barrier or can no longer be committed. Every candidate that
  * it ever voted for lacks the barrier, and every leader that it helped to depose has an older term than the barrier.
  * The leader's commit index alone would not do: the leader may still count an acknowledgement from before the loss.
- *
- * Only a proposal and a read are needed, so the leader may be of any release.
  */
 export class Readmission {
   readonly #id: NodeId

@@ -62,8 +62,6 @@ export class Replication {
     const { state } = this.#components
     const progress = state.progress.get(id)
     if (progress?.isSlow) progress.hurry(state.commit)
-    // A learner of an earlier release does not, and any voter may be its source.
-    else if (progress !== undefined) this.#urgentIndex = Math.max(this.#urgentIndex, state.commit)
   }
 
   /** Sends what waits. Called once for many steps, so that many proposals travel in one message. */
@@ -160,8 +158,6 @@ export class Replication {
     if (!progress.mayLag || !progress.isSlow || progress.state !== 'replicate' || progress.inflight.count > 0)
       return false
     if (waitingSince !== undefined || transfer.isUnderWay || !isVoter(state.membership.current, id)) return false
-    // A learner of an earlier release would take the delay for a stall of the voter that feeds it.
-    if (state.progress.values().some(({ isSlow }) => !isSlow)) return false
     if (state.commit === lastIndex) return true
     if (state.now - this.#uncommittedSince >= state.responseTicks(id)) return false
     return hasMajority(state.membership.current, (voter) => {

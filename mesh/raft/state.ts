@@ -94,10 +94,6 @@ export class State {
     return this.leaderTicks > 0 && this.leader !== null
   }
 
-  takesSlowHeartbeats(node: NodeId): boolean {
-    return this.paths?.takesSlowHeartbeats(node) === true
-  }
-
   /** Without a measurement, a tenth of the election timeout, which the driver derives from the median round trip. */
   roundTripTicks(node: NodeId | null): number {
     return (node === null ? undefined : this.paths?.roundTripTicks(node)) ?? this.limits.electionTicks / 10

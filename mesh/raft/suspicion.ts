@@ -122,7 +122,7 @@ export class Suspicion {
   reachable(node: NodeId): void {
     const { state, reads } = this.#components
     const isWanted = state.leader === null || (state.leader === node && state.isLeaderSlow)
-    if (isWanted && state.takesSlowHeartbeats(node)) state.free({ type: 'probe', to: node })
+    if (isWanted && state.paths !== undefined) state.free({ type: 'probe', to: node })
     if (state.leader === node && state.isLeaderSlow) reads.askAgain()
     // The back-off starts again.
     if (this.#alarm !== undefined && votersOf(state.membership.current).includes(node)) {
@@ -221,7 +221,7 @@ export class Suspicion {
     const type = leader === null && this.#alarm === undefined ? 'probe' : 'alarm'
     this.#alarm = { firstAt: this.#alarm?.firstAt ?? now, sentAt: now }
     for (const to of new Set([...votersOf(state.membership.current), leader ?? state.id])) {
-      if (to !== state.id && state.takesSlowHeartbeats(to)) state.free({ type, to })
+      if (to !== state.id) state.free({ type, to })
     }
     if (election.mayBeNeeded()) this.probe(true)
   }

@@ -25,7 +25,7 @@ interface ReplicaOptions {
 const hungWriteMs = 15_000
 const heartbeatTicks = siteHeartbeatMs / raftTickMs
 const limits = { slowVoterTicks: heartbeatTicks, slowLearnerTicks: heartbeatTicks, maxUncommittedEntries: 1024 }
-const paths = { takesSlowHeartbeats: () => true, roundTripTicks: () => undefined, isLocal: () => true }
+const paths = { roundTripTicks: () => undefined, isLocal: () => true }
 
 /** Drives Raft on one file, and applies its entries to the records. */
 export class Replica {

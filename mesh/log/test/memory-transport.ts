@@ -7,8 +7,8 @@ export class MemoryNetwork {
   readonly #losses = new Map<NodeId, (peer: NodeId) => void>()
   readonly #cut = new Set<NodeId>()
   readonly #arrivals = new Map<NodeId, (peer: NodeId) => void>()
-  /** Nodes that take slow heartbeats. A node has to be listed before it starts. */
-  readonly upgraded = new Set<NodeId>()
+  /** Reports new links, so that nodes use slow heartbeats. Set it before the first node starts. */
+  reportsLinks = false
   /** Told of each datagram. */
   observe: ((from: NodeId, to: NodeId, datagram: Uint8Array, isRoutine: boolean) => void) | undefined
 
@@ -26,10 +26,7 @@ export class MemoryNetwork {
       onLost: (lost) => {
         this.#losses.set(id, lost)
       },
-      onReachable: (reachable) => {
-        this.#arrivals.set(id, reachable)
-      },
-      takesSlowHeartbeats: this.upgraded.has(id) ? (node) => this.upgraded.has(node) : undefined,
+      onReachable: this.reportsLinks ? (reachable) => void this.#arrivals.set(id, reachable) : undefined,
     }
   }
 

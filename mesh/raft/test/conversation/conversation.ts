@@ -35,10 +35,9 @@ export class Conversation {
       const voters = Array.from({ length: Number(count) }, (_, at) => `${at + 1}`)
       for (const id of voters) this.#group.add(id, { voters, outgoing: [], learners: [] })
     },
-    /** upgraded 1 2: these nodes, and no others, take slow heartbeats once they start. */
-    upgraded: (...ids) => {
-      this.#group.upgraded.clear()
-      for (const id of ids) this.#group.upgraded.add(id)
+    /** slow: the nodes that start from now on use slow heartbeats. */
+    slow: () => {
+      this.#group.hasSlowHeartbeats = true
     },
     pulse: (id) => this.#group.run(id!, (raft) => raft.pulse()),
     /** reachable 1 4: node 1 is told that a path to node 4 has appeared. */

@@ -24,8 +24,8 @@ export class Group {
   readonly members = new Map<NodeId, Member>()
   /** On their way, in order of sending. */
   messages: Message[] = []
-  /** Nodes that take slow heartbeats. A change counts for the node itself from its next start. */
-  readonly upgraded = new Set<NodeId>()
+  /** Set it before the first node starts. */
+  hasSlowHeartbeats = false
   /** Applied anywhere, by index: who is told to take a snapshot gets them from a peer. */
   readonly #commands: string[] = []
   readonly #limits: Partial<Limits>
@@ -70,8 +70,7 @@ export class Group {
     member.writes = []
     // Node 1 has the shortest election timeout, 2 the next: conversations read better.
     const random = () => (Number(id) - 1) / 10
-    const paths = { takesSlowHeartbeats: (node: NodeId) => this.upgraded.has(node), roundTripTicks: () => 0 }
-    const options = { limits: this.#limits, paths: this.upgraded.has(id) ? paths : undefined }
+    const options = { limits: this.#limits, paths: this.hasSlowHeartbeats ? { roundTripTicks: () => 0 } : undefined }
     member.raft = new Raft({ id, base, entries, hardState, applied, random, ...options })
   }
 

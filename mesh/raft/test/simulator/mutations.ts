@@ -3,7 +3,7 @@ import { type claimablePairing, isVoter } from '../../configuration.ts'
 import type { Persist } from '../../effects.ts'
 import type { Message } from '../../message.ts'
 import type { Raft } from '../../raft.ts'
-import type { Timing } from './releases.ts'
+import type { Timing } from './timing.ts'
 
 /** The algorithm broken on purpose, from outside: the simulator must notice. */
 export interface Mutation {

@@ -34,7 +34,7 @@ export class SimulatedNode {
   readonly #feed: OperationsFeed
   /** Started, crashed, started again: what was scheduled for an earlier life must not happen. */
   #life = 0
-  /** Absent on an old release, which ticks steadily. */
+  /** Absent on fixed timing, which ticks steadily. */
   #timer: DeadlineTimer | undefined
   #isStalled = false
   #inbox: (() => void)[] = []
@@ -95,7 +95,7 @@ export class SimulatedNode {
     this.registers = Registers.decode(disk.state.bytes)
     this.applied = disk.state.index
     this.#rebase()
-    const paths = this.#world.releases.start(this.id)
+    const paths = this.#world.timing === 'slow' ? { roundTripTicks: () => 0.6 } : undefined
     this.raft = new Raft({
       paths,
       id: this.id,

@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { Invariants } from './invariants.ts'
-import type { Timing } from './releases.ts'
 import { type Outcome, simulate } from './simulation.ts'
+import type { Timing } from './timing.ts'
 
 const seedsDirectory = Bun.fileURLToPath(new URL('seeds/', import.meta.url))
 

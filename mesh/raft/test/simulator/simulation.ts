@@ -14,8 +14,8 @@ import { SimulatedNode } from './node.ts'
 import { firstPairSeed, Pairs } from './pairs.ts'
 import { Pods } from './pods.ts'
 import { Registers } from './registers.ts'
-import { Releases, type Timing } from './releases.ts'
 import { Schedule } from './schedule.ts'
+import type { Timing } from './timing.ts'
 
 const faultyMs = 2500
 const quietMs = 4000
@@ -38,7 +38,7 @@ export class Simulation implements Cluster {
   readonly random: Random
   readonly schedule = new Schedule()
   readonly network: Network
-  readonly releases: Releases
+  readonly timing: Timing
   readonly invariants = new Invariants()
   readonly nodes: SimulatedNode[] = []
   readonly mutation: Mutation | undefined
@@ -51,11 +51,10 @@ export class Simulation implements Cluster {
 
   constructor(seed: number, mutation?: Mutation, timing: Timing = 'fixed') {
     this.random = new Random(seed)
-    this.releases = new Releases(timing, this.random)
+    this.timing = timing
     this.mutation = mutation
     this.network = new Network(this.random, this.schedule, (message) => {
-      const decoded = this.releases.decode(message)
-      if (decoded !== undefined) this.nodes.find(({ id }) => id === message.to)?.receive(decoded)
+      this.nodes.find(({ id }) => id === message.to)?.receive(message)
     })
     // Small windows, so that their bounds are met.
     this.limits = {
@@ -103,7 +102,7 @@ export class Simulation implements Cluster {
   }
 
   announce(node: SimulatedNode): void {
-    if (this.releases.timing === 'fixed') return
+    if (this.timing === 'fixed') return
     for (const other of this.nodes) {
       if (other === node) continue
       other.reachable(node.id)
@@ -124,7 +123,7 @@ export class Simulation implements Cluster {
     // With every other seed no link reports that it is back, and the nodes have to find each other in spite of their back-offs.
     if (this.#announcesHealing) for (const node of this.nodes) this.announce(node)
     this.#clients.callsMembersOnly = true
-    const backsOff = this.releases.timing !== 'fixed' && !this.#announcesHealing
+    const backsOff = this.timing !== 'fixed' && !this.#announcesHealing
     const until = this.schedule.nowMs + (backsOff ? 3 : 1) * quietMs
     const answeredBefore = this.#clients.answered
     this.schedule.runUntil(until, () => this.#clients.answered >= answeredBefore + 20)

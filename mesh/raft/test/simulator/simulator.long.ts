@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { firstPairSeed } from './pairs.ts'
-import { timings } from './releases.ts'
 import { runSeeds, seedsToRun } from './run-seeds.ts'
+import { timings } from './timing.ts'
 
 test.each(timings.flatMap((timing) => [1, firstPairSeed].map((first) => [timing, first] as const)))(
   '10,000 seeds with %s timing, from %d',

@@ -1,8 +1,8 @@
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { firstPairSeed } from './pairs.ts'
-import { timings } from './releases.ts'
 import { keptSeeds, runSeeds, seedsToRun } from './run-seeds.ts'
 import { Simulation, simulate } from './simulation.ts'
+import { timings } from './timing.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)

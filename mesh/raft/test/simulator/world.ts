@@ -3,15 +3,15 @@ import type { Limits } from '../../options.ts'
 import type { Invariants } from './invariants.ts'
 import type { Mutation } from './mutations.ts'
 import type { Network } from './network.ts'
-import type { Releases } from './releases.ts'
 import type { Schedule } from './schedule.ts'
+import type { Timing } from './timing.ts'
 
 /** What a simulated node lives in. */
 export interface World {
   readonly random: Random
   readonly schedule: Schedule
   readonly network: Network
-  readonly releases: Releases
+  readonly timing: Timing
   readonly invariants: Invariants
   readonly mutation: Mutation | undefined
   readonly limits: Partial<Limits>

@@ -91,10 +91,3 @@ test('voters on the local network apply each renewal at once', () => {
   const sites = renewingSites({ patch: ({ parts }) => Object.assign(parts.state.paths!, { isLocal: () => true }) })
   expect(sites.run(60_000, () => sites.followers.every((site) => isCurrent(sites, site)))).toBeLessThan(20)
 })
-
-test('no renewal is withheld while a learner runs an earlier release', () => {
-  const takesSlowHeartbeats = (node: string): boolean => node !== 'l2'
-  const sites = renewingSites({ patch: ({ parts }) => Object.assign(parts.state.paths!, { takesSlowHeartbeats }) })
-  sites.run(50)
-  for (const { raft } of sites.followers) expect(raft.parts.state.log.lastIndex).toBe(sites.leader!.raft.status.commit)
-})

@@ -85,7 +85,6 @@ export class Sites implements Surroundings {
 
   paths(id: NodeId): Paths {
     return {
-      takesSlowHeartbeats: () => true,
       roundTripTicks: (node) => {
         const [a, b] = [this.site(id)?.line, this.site(node)?.line]
         return a && b && (roundTripBetween(a, b) + a.queueMs + b.queueMs) / tickMs
