@@ -4,22 +4,16 @@ export interface LogIdentity {
   cluster: string
   /** The generation of the operations core. `recover` and `restore` increment it. */
   generation: number
-  /** Tells two restores with the same generation apart. Earlier releases send none. */
+  /** Tells two restores with the same generation apart. Absent if the keyring is from an earlier release. */
   lineage?: string
-}
-
-export interface Handshake extends LogIdentity {
-  /** Whether the node accepts several datagrams in one message (see bundle.ts). The first release did not. */
-  takesBundles: boolean
-  /** Whether it understands compressed messages, slow heartbeats and reports on change. */
-  isQuiet: boolean
 }
 
 /** The first byte of a handshake. JSON follows, and fields may only be added. */
 const format = 1
 
 export function encodeHandshake({ cluster, generation, lineage }: LogIdentity): Uint8Array {
-  const handshake: Handshake = { cluster, generation, lineage, takesBundles: true, isQuiet: true }
+  // Release 0.6.0 needs both flags to send bundles and slow heartbeats.
+  const handshake = { cluster, generation, lineage, takesBundles: true, isQuiet: true }
   const body = new TextEncoder().encode(JSON.stringify(handshake))
   const bytes = new Uint8Array(body.byteLength + 1)
   bytes[0] = format
@@ -28,13 +22,13 @@ export function encodeHandshake({ cluster, generation, lineage }: LogIdentity): 
 }
 
 /** Returns undefined for a malformed handshake. */
-export function decodeHandshake(bytes: Uint8Array): Handshake | undefined {
+export function decodeHandshake(bytes: Uint8Array): LogIdentity | undefined {
   if (bytes[0] === undefined || bytes[0] < format) return undefined
   try {
     const text = new TextDecoder().decode(bytes.subarray(1))
-    const { cluster, generation, lineage, takesBundles, isQuiet } = JSON.parse(text) as Partial<Handshake>
+    const { cluster, generation, lineage } = JSON.parse(text) as Partial<LogIdentity>
     if (typeof cluster !== 'string' || !Number.isSafeInteger(generation)) return undefined
-    return { cluster, generation: generation!, lineage, takesBundles: takesBundles === true, isQuiet: isQuiet === true }
+    return { cluster, generation: generation!, lineage }
   } catch {
     return undefined
   }

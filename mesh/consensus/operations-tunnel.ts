@@ -3,11 +3,10 @@ import type { LinkStatus, Links, PeerKey } from '../link/links.ts'
 import type { Tunnel, TunnelRequest, Tunnels } from '../tunnel/tunnels.ts'
 import { type LogIdentity, mismatch } from './handshake.ts'
 
-/**
- * The purposes of Hypercore replication streams, and how many of each a node serves at once. New and lagging nodes fetch
- * `operations`. Learners of earlier releases keep a `feed` open.
- */
-const purposes = { operations: 8, feed: 8 } as const
+/** A Hypercore replication stream, through which new and lagging nodes fetch operations. */
+const purpose = 'operations'
+/** Streams served at once. */
+const maxServed = 8
 const openTimeoutMs = 5000
 const unknownRttMs = 60_000
 /** Opening an idle link costs traffic, so one is only tried if it is among this many best peers. */
@@ -15,16 +14,6 @@ const maxIdleAsked = 6
 
 /** Serves the operations to peers. `replicate`: one end of such a stream, or undefined while there is no log here. */
 export function serveOperations(tunnels: Tunnels, identity: LogIdentity, replicate: () => Duplex | undefined): void {
-  for (const [purpose, maxServed] of Object.entries(purposes))
-    serve(tunnels, { purpose, maxServed }, identity, replicate)
-}
-
-function serve(
-  tunnels: Tunnels,
-  { purpose, maxServed }: { purpose: string; maxServed: number },
-  identity: LogIdentity,
-  replicate: () => Duplex | undefined,
-): void {
   let served = 0
   tunnels.accept(purpose, (tunnel, { metadata }) => {
     assertSameLog(identity, metadata)
@@ -51,7 +40,7 @@ export async function openOperations(
   identity: LogIdentity,
   preferred: PeerKey | null,
 ): Promise<Duplex> {
-  const request = { purpose: 'operations', metadata: metadataOf(identity) }
+  const request = { purpose, metadata: metadataOf(identity) }
   return (await openAtAny(links, tunnels, request, preferring(preferred))).stream
 }
 

@@ -39,7 +39,6 @@ export class OwnReport {
         this.#options.heldLevel?.() ?? Infinity,
       ),
       writeP99Ms: writeP99Ms && Math.round(writeP99Ms),
-      isFsync: true,
       links: reportedLinks(links.status(), links.self),
     }
   }

@@ -34,8 +34,6 @@ export class RaftChannel implements Transport {
   readonly #sessions = new Map<PeerKey, RaftSession>()
   readonly #refusals = new Map<PeerKey, string>()
   readonly #heardMs = new Map<PeerKey, number>()
-  /** Peers whose last handshake was that of an earlier release. */
-  readonly #older = new Set<PeerKey>()
   readonly #dropping = new Set<PeerKey>()
   readonly #usage = new Map<PeerKey, { sinceMs: number; bytes: number }>()
   /** A session without a connection would queue datagrams until they are stale, so only these peers get any directly. */
@@ -60,9 +58,9 @@ export class RaftChannel implements Transport {
     const session = this.#connected.has(to) ? this.#sessions.get(to) : undefined
     const mode = this.#modeOf(to, isRoutine)
     if (mode === 'normal') this.#count(to, datagram.byteLength)
-    const prefersTree = session?.handshake === undefined || (isRoutine && session.handshake.isQuiet)
-    if (prefersTree && !this.#older.has(to) && router.send(to, 'raft', datagram, mode)) return
-    if (session?.handshake === undefined) return
+    const prefersTree = !session?.isAccepted || isRoutine
+    if (prefersTree && router.send(to, 'raft', datagram, mode)) return
+    if (!session?.isAccepted) return
     if (session.send(datagram)) this.#dropping.delete(to)
     else if (!this.#dropping.has(to)) {
       this.#dropping.add(to)
@@ -72,11 +70,6 @@ export class RaftChannel implements Transport {
 
   queuedBytes(to: PeerKey): number {
     return this.#sessions.get(to)?.queuedBytes ?? this.#options.router.queuedBytes(to)
-  }
-
-  /** A node of an earlier release links to every member, so it is known from its handshake. */
-  takesSlowHeartbeats(node: PeerKey): boolean {
-    return !this.#older.has(node)
   }
 
   roundTripMs(node: PeerKey): number | undefined {
@@ -155,7 +148,7 @@ export class RaftChannel implements Transport {
     for (const [peer, session] of this.#sessions) session.isLocal = status.get(peer)?.isLocal === true
     for (const peer of before) if (status.get(peer)?.state !== 'connected') this.#lost?.(peer)
     for (const peer of this.#connected) {
-      if (!before.has(peer) && this.#sessions.get(peer)?.handshake !== undefined) this.#reachable?.(peer)
+      if (!before.has(peer) && this.#sessions.get(peer)?.isAccepted) this.#reachable?.(peer)
     }
   }
 
@@ -173,7 +166,7 @@ export class RaftChannel implements Transport {
         if (isFirst) {
           isFirst = false
           this.#greeted(peer, session, message)
-        } else if (session.handshake !== undefined) {
+        } else if (session.isAccepted) {
           try {
             for (const datagram of session.decode(message)) this.#received(peer, datagram)
           } catch (error) {
@@ -195,18 +188,15 @@ export class RaftChannel implements Transport {
 
   #greeted(from: PeerKey, session: RaftSession, message: Uint8Array): void {
     const { identity, logger } = this.#options
-    const handshake = decodeHandshake(message)
-    const reason = mismatch(identity, handshake)
+    const reason = mismatch(identity, decodeHandshake(message))
     if (reason !== undefined) {
       this.#refusals.set(from, reason)
       logger.error('a peer has a different log and is excluded from replication', { from, reason })
       return
     }
-    session.handshake = handshake
+    session.isAccepted = true
     session.isLocal = this.#readStatus().get(from)?.isLocal === true
     this.#refusals.delete(from)
-    if (handshake!.isQuiet) this.#older.delete(from)
-    else this.#older.add(from)
     this.#reachable?.(from)
   }
 }

@@ -1,7 +1,6 @@
 import { type IsSecret, MessageCompressor, MessageDecompressor, packsAlone } from '../compression/message-compressor.ts'
 import { type Channel, maxMessageBytes } from '../link/links.ts'
 import { decodeBundle, encodeBundle } from './bundle.ts'
-import type { Handshake } from './handshake.ts'
 
 /**
  * The most that waits for one peer, a little more than the appends that Raft has in flight. A datagram beyond it is dropped:
@@ -21,8 +20,8 @@ const compressedDatagrams = new WeakMap<Uint8Array, Uint8Array>()
 
 /** The datagrams of Raft with one peer, for one session of the link: bundled, and compressed outside the local network. */
 export class RaftSession {
-  /** The peer's handshake, once it has arrived and names this node's log. */
-  handshake: Handshake | undefined
+  /** The peer's handshake has arrived, and names this node's log. */
+  isAccepted = false
   isLocal = false
   readonly #channel: Channel
   readonly #compressor: MessageCompressor
@@ -43,7 +42,7 @@ export class RaftSession {
   send(datagram: Uint8Array): boolean {
     const { byteLength } = datagram
     if (this.queuedBytes + byteLength > maxQueuedBytes || byteLength + 2 > maxMessageBytes) return false
-    if (!this.handshake?.takesBundles || byteLength > maxBundledBytes) {
+    if (byteLength > maxBundledBytes) {
       this.#sendBundle()
       this.#write(datagram)
       return true
@@ -67,7 +66,7 @@ export class RaftSession {
   }
 
   #write(message: Uint8Array): void {
-    const compresses = this.handshake?.isQuiet && !this.isLocal && message.byteLength >= minCompressedBytes
+    const compresses = !this.isLocal && message.byteLength >= minCompressedBytes
     this.#channel.send(compresses ? this.#compressed(message) : message)
   }
 

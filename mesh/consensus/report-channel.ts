@@ -43,7 +43,7 @@ export class ReportChannel {
   send(to: PeerKey, message: ReportMessage): boolean {
     const bytes = encodeReportMessage(message)
     const channel = this.#channels.get(to)
-    // The router also uses an open link, and compresses. A peer of an earlier release is never up for the router.
+    // The router also uses an open link, and compresses.
     const prefersRouter = channel === undefined || this.#router.table.isUp(to)
     if (prefersRouter && this.#router.send(to, 'report', bytes)) return true
     channel?.send(bytes)

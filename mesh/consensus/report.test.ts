@@ -1,16 +1,14 @@
 import { expect, test } from 'bun:test'
-import { systemClock } from '../clock/clock.ts'
-import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
-import { OwnReport } from './own-report.ts'
-import { decodeReportMessage, encodeReportMessage, type Report } from './report.ts'
+import { decodeReportMessage, encodeReportMessage, type ReportMessage } from './report.ts'
 
-const received = (report: Report) => decodeReportMessage(encodeReportMessage({ number: 1, report }))
+const report = { featureLevel: 12, writeP99Ms: 300, isAlive: true, links: [] }
+const answer = { machineMs: 1, clusterMs: 2, isAgreed: false }
 
-test('the leader gets the disk speed of this release, and ignores that of 0.3.0', () => {
-  const links = new MemoryLinkNetwork().join('1')
-  const own = new OwnReport({ links, clock: systemClock, tickMs: 100, writeP99Ms: () => 300, isStanding: () => true })
-  expect(received(own.describe())).toMatchObject({ report: { writeP99Ms: 300 } })
-  expect(received({ featureLevel: 8, writeP99Ms: 300, links: [] })).toMatchObject({
-    report: { featureLevel: 8, writeP99Ms: undefined },
-  })
+test.each<[ReportMessage, object]>([
+  [{ number: 1, report }, { report: { isFsync: true, isSparse: true } }],
+  [{ number: 1, answer }, { answer: { isSparse: true } }],
+])('%j arrives unchanged, and has the flags that the previous release reads', (message, flags) => {
+  const bytes = encodeReportMessage(message)
+  expect(decodeReportMessage(bytes)).toEqual(message)
+  expect(JSON.parse(Buffer.from(bytes.subarray(1)).toString())).toMatchObject(flags)
 })

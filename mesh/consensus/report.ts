@@ -14,17 +14,10 @@ export interface Report {
   featureLevel: number
   /** See `MemberLog.writeP99Ms`. */
   writeP99Ms?: number
-  /**
-   * `writeP99Ms` measures fsyncs, and is dropped on receipt otherwise. Releases up to 0.3.0 time whole Raft appends, which
-   * would make their disks seem slower than the same disks of upgraded nodes.
-   */
-  isFsync?: boolean
   /** How far its machine's clock is ahead of that of this leader; absent before the first answer. */
   aheadMs?: number
-  /** What runs above the mesh has said lately that it works; absent from builds that do not know of it. */
-  isAlive?: boolean
-  /** The node reports only changes. A node of an earlier release reports every few seconds. */
-  isSparse?: boolean
+  /** What runs above the mesh has said lately that it works. */
+  isAlive: boolean
   /** To every peer that it is connected with. */
   links: ReportedLink[]
 }
@@ -34,10 +27,8 @@ export interface ReportResponse {
   /** The leader's machine's clock, and cluster time as the leader has it. */
   machineMs: number
   clusterMs: number
-  /** False before this leader has compared its clock with others': only `machineMs` counts. Absent from builds that do not know of it. */
-  isAgreed?: boolean
-  /** This leader needs a report only when something changes. */
-  isSparse?: boolean
+  /** False before this leader has compared its clock with others': only `machineMs` counts. */
+  isAgreed: boolean
 }
 
 /** With `compareAgain`, the leader asks for a report because its clock or cluster time has moved. */
@@ -52,8 +43,14 @@ const format = 1
 /** Of a report, so that a broken peer cannot fill the memory. */
 const maxLinks = 4096
 
+/** Without these flags, release 0.6.0 ignores `writeP99Ms`, and sends and expects a report every few seconds. */
+function withFlags(message: ReportMessage): object {
+  if ('report' in message) return { ...message, report: { ...message.report, isFsync: true, isSparse: true } }
+  return 'answer' in message ? { ...message, answer: { ...message.answer, isSparse: true } } : message
+}
+
 export function encodeReportMessage(message: ReportMessage): Uint8Array {
-  const body = new TextEncoder().encode(JSON.stringify(message))
+  const body = new TextEncoder().encode(JSON.stringify(withFlags(message)))
   const bytes = new Uint8Array(body.byteLength + 1)
   bytes[0] = format
   bytes.set(body, 1)
@@ -80,18 +77,17 @@ export function decodeReportMessage(bytes: Uint8Array): ReportMessage | undefine
 
 function asReport(value: Partial<Report> | undefined | null): Report | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const { featureLevel, aheadMs, isAlive, isSparse, links } = value
-  const writeP99Ms = value.isFsync === true ? value.writeP99Ms : undefined
+  const { featureLevel, writeP99Ms, aheadMs, isAlive, links } = value
   if (!isNumber(featureLevel) || !isAbsentOr(writeP99Ms) || !isAbsentOr(aheadMs)) return undefined
   if (!Array.isArray(links) || links.length > maxLinks || !links.every(isLink)) return undefined
-  return { featureLevel, writeP99Ms, aheadMs, isAlive: isAlive === true, isSparse: isSparse === true, links }
+  return { featureLevel, writeP99Ms, aheadMs, isAlive: isAlive === true, links }
 }
 
 function asAnswer(value: Partial<ReportResponse> | undefined | null): ReportResponse | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const { machineMs, clusterMs, isAgreed, isSparse } = value
+  const { machineMs, clusterMs, isAgreed } = value
   if (!isNumber(machineMs) || !isNumber(clusterMs)) return undefined
-  return { machineMs, clusterMs, isAgreed: isAgreed !== false, isSparse: isSparse === true }
+  return { machineMs, clusterMs, isAgreed: isAgreed === true }
 }
 
 function isLink(value: unknown): value is ReportedLink {

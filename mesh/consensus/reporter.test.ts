@@ -17,6 +17,6 @@ test.each([
   })
   reporter.follow('leader')
   nowMs = 2500
-  reporter.answered('leader', 1, { machineMs: 1250, clusterMs: 1250, isSparse: true })
+  reporter.answered('leader', 1, { machineMs: 1250, clusterMs: 1250, isAgreed: true })
   expect(reporter.isCompared).toBe(isCompared)
 })

@@ -70,19 +70,18 @@ export class Reporter {
     else if (clock.monotonicMs() >= this.#dueMs || essence(describe()) !== this.#sent?.essence) this.#send()
   }
 
-  answered(from: NodeId, number: number, { machineMs, clusterMs, isAgreed, isSparse }: ReportResponse): void {
+  answered(from: NodeId, number: number, { machineMs, clusterMs, isAgreed }: ReportResponse): void {
     const { clock } = this.#options
     const sent = this.#sent
     if (from !== this.#leader || number !== sent?.number) return
     const nowMs = clock.monotonicMs()
     const tookMs = nowMs - sent.atMs
     const isSlow = tookMs > maxResponseMs + this.#options.roundTripMs()
-    // A leader of an earlier release judges liveness by reports, and needs one at every check.
-    this.#dueMs = isSparse ? nowMs + (isSlow ? slowRetryMs : refreshMs) : 0
+    this.#dueMs = nowMs + (isSlow ? slowRetryMs : refreshMs)
     if (isSlow) return
     this.#aheadMs = clock.machineMs() - (machineMs + tookMs / 2)
     if (sent.aheadMs === undefined || Math.abs(sent.aheadMs - this.#aheadMs) > clockToleranceMs + tookMs) this.#send()
-    if (isAgreed === false) {
+    if (!isAgreed) {
       clearTimeout(this.#again)
       this.#again = setTimeout(() => this.#send(), askAgainMs)
       return
@@ -106,7 +105,7 @@ export class Reporter {
     this.#jumps = clock.jumps
     const number = ++this.#number
     const aheadMs = this.#aheadMs === undefined ? undefined : Math.round(this.#aheadMs)
-    const report = { ...describe(), aheadMs, isSparse: true }
+    const report = { ...describe(), aheadMs }
     const atMs = clock.monotonicMs()
     this.#sent = { number, atMs, essence: essence(report), aheadMs }
     this.#dueMs = send(this.#leader, { number, report }) ? atMs + resendMs + this.#options.roundTripMs() : atMs

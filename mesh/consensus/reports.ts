@@ -88,7 +88,7 @@ export class Reports {
     this.#agreeOnTime()
     for (const [peer, { jumps, offsetMs, isVoid }] of this.#answers) {
       const isOutdated = isVoid || jumps !== clock.jumps || Math.abs(offsetMs - clock.offsetMs) > clockToleranceMs
-      if (isOutdated && this.#received.get(peer)?.isSparse && this.#isFresh(peer)) {
+      if (isOutdated && this.#received.has(peer) && this.#isFresh(peer)) {
         this.#channel.send(peer, { number: 0, compareAgain: true })
       }
     }
@@ -148,12 +148,12 @@ export class Reports {
   }
 
   /**
-   * When the peer's report was last known to be true. A peer that reports every change confirms it with each Raft message,
+   * When the peer's report was last known to be true. A peer reports every change, so it confirms its report with each Raft message,
    * unless its regular report is overdue.
    */
   #confirmedMs(peer: PeerKey): number {
-    const { receivedMs, isSparse } = this.#received.get(peer)!
-    const heardMs = isSparse ? (this.#options.heardMs(peer) ?? 0) : 0
+    const { receivedMs } = this.#received.get(peer)!
+    const heardMs = this.#options.heardMs(peer) ?? 0
     return Math.max(receivedMs, Math.min(heardMs, receivedMs + 2 * refreshMs))
   }
 
@@ -184,7 +184,7 @@ export class Reports {
       this.#agreeOnTime()
       this.#answers.set(peer, { jumps: clock.jumps, offsetMs: clock.offsetMs })
       const [machineMs, clusterMs] = [Math.round(clock.machineMs()), Math.round(clock.nowMs())]
-      this.#channel.send(peer, { number, answer: { machineMs, clusterMs, isAgreed: clock.isAnchored, isSparse: true } })
+      this.#channel.send(peer, { number, answer: { machineMs, clusterMs, isAgreed: clock.isAnchored } })
       this.#options.changed()
     }
   }

@@ -1,7 +1,6 @@
 import { expect, test } from 'bun:test'
 import { messageOf } from '../../test/lab/failure.ts'
 import { MemoryLinkNetwork } from '../link/test/memory-links.ts'
-import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { openTunnels } from '../tunnel/open-tunnels.ts'
 import { metadataOf, openAtFirst } from './operations-tunnel.ts'
@@ -15,30 +14,27 @@ function connect(image: () => AsyncIterable<Uint8Array>) {
   const network = new MemoryLinkNetwork()
   const [client, server] = [network.join('client'), network.join('server')]
   const tunnels = openTunnels(client, silentLogger)
-  const log = { floor: 10, featureLevel: compactStorageLevel - 1 }
+  const log = { floor: 10, featureLevel: 11 }
   serveState(openTunnels(server, silentLogger), identity, () => log, image)
   for (const links of [client, server])
     links.setPeers(new Map(['client', 'server'].map((key) => [key, { udp: [], webSocket: [] }])))
   network.settle()
-  return { client, tunnels, log }
+  return { client, tunnels }
 }
 
-test('a release from before the compact format gets an image only until the switch', async () => {
-  const { client, tunnels, log } = connect(async function* () {
+test('a request without a feature level gets no image', async () => {
+  const { client, tunnels } = connect(async function* () {
     yield Buffer.from('image')
   })
-  const requestAsOldRelease = async (has: string): Promise<string> => {
+  const requestWithoutLevel = async (has: string): Promise<string> => {
     const metadata = { ...metadataOf(identity), has }
     const { stream } = await openAtFirst(['server'], tunnels, { purpose: 'state', metadata })
     stream.end(undefined)
     return textOf(stream as AsyncIterable<Uint8Array>)
   }
-  expect(await requestAsOldRelease('9')).toBe('image')
-
-  log.featureLevel = compactStorageLevel
-  expect(await messageOf(requestAsOldRelease('9'))).toContain('needs feature level 8: upgrade this node')
+  expect(await messageOf(requestWithoutLevel('9'))).toContain('needs feature level 11: upgrade this node')
   // This node needs only blocks, and stops when it reads them.
-  expect(await requestAsOldRelease('10')).toBe('')
+  expect(await requestWithoutLevel('10')).toBe('')
   expect(await fetchState(client, tunnels, identity, null, 9, textOf)).toBe('image')
 })
 

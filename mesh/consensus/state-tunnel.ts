@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'streamx'
 import type { Links, PeerKey } from '../link/links.ts'
-import { compactStorageLevel, knownFeatureLevel } from '../log/codec/feature-level.ts'
+import { knownFeatureLevel } from '../log/codec/feature-level.ts'
 import type { Tunnels } from '../tunnel/tunnels.ts'
 import type { LogIdentity } from './handshake.ts'
 import { assertSameLog, metadataOf, openAtAny, preferring } from './operations-tunnel.ts'
@@ -42,8 +42,8 @@ export function serveState(
       tunnel.end(undefined)
       return
     }
-    // Releases before level 8 send no level. They would request the unreadable image again and again, and leave each tunnel open.
-    if (metadata?.level === undefined && log().featureLevel >= compactStorageLevel)
+    // A node that names no level cannot read any image. It would ask again and again, and use up the limit below.
+    if (metadata?.level === undefined)
       throw new Error(`the cluster's state needs feature level ${log().featureLevel}: upgrade this node`)
     if (served >= maxServed)
       throw new Error(`${served} peers are already fetching the state from this node: try another node`)

@@ -27,7 +27,7 @@ test('a server without a link to any voter writes, reads and is seen alive, also
   for (const id of '4567') await cluster.start(id)
   await cluster.settled('123/4567')
   for (const { consensus } of cluster.nodes.values()) {
-    consensus.tree.planner.setTopology({ members, wantedVoters: 3, isQuiet: true })
+    consensus.tree.planner.setTopology({ members, wantedVoters: 3 })
   }
   const { consensus, log } = cluster.nodes.get('7')!
   const living = setInterval(() => consensus.live(), 100)

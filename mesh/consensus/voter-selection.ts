@@ -129,7 +129,7 @@ function betterPlaced(
     crowding(a, voters) - crowding(b, voters) || Number(b.isPublic ?? false) - Number(a.isPublic ?? false)
   const isSteered = [...voters, ...learners].some(attractsVoters)
   const ready = learners.filter((learner) => ineligible(learner, false, rules) === undefined).sort(byPlace)
-  // Release 0.4.0 lends the only vote to any site. The short wait outlasts the lender's stop.
+  // A single voter outside the home site hands its vote over soon. The wait outlasts the stop of a node that lent it.
   const waitMs = voters.length === 1 && learners.length > 1 ? 3 * rules.presentMs : rules.probationMs
   for (const voter of voters.toSorted(byPlace).reverse()) {
     const staying = voters.filter((other) => other !== voter)

@@ -225,7 +225,7 @@ function returned(former: FormerMember): Change {
   return { key: stateKeys.formerOf(former.member.key), value: encodeRecord({ ...former, hasReturned: true }) }
 }
 
-/** An awaited name keeps its number, unless a peer of an earlier release has given the number away. */
+/** An awaited name keeps its number, unless an earlier release has given the number away. */
 function numberFor(membership: Membership, name: string): number {
   const others = [...membership.nodes, ...membership.awaited.filter((node) => node.name !== name)]
   const kept = membership.awaitedNamed(name)?.number

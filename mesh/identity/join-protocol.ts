@@ -24,8 +24,8 @@ export interface JoinRequest {
   signature: string
   name: string
   replace: boolean
-  /** The highest that the node supports. Absent up to level 5. */
-  featureLevel?: number
+  /** The highest that the node supports. */
+  featureLevel: number
   role?: 'edge'
 }
 

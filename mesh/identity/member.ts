@@ -39,13 +39,13 @@ export const expiredTokenRetentionMs = 7 * 24 * 3600_000
 /** Where a member said it may be reached. */
 export interface MemberAddresses extends PeerAddresses {
   format: 1
-  /** How it can be found again; a member of an early build did not say. */
+  /** How it can be found again. Absent in records that an earlier release stored. */
   finding?: MemberDiscovery
 }
 
 /** How a member can be discovered, in addition to its addresses. */
 export interface MemberDiscovery extends Omit<DiscoveryInfo, 'name' | 'key'> {
-  /** The member's release supports links on demand and derived Leases. An earlier release rewrites the record without it. */
+  /** Always written. Release 0.6.0 keeps all links open and writes each Lease unless every member has it. */
   isQuiet?: boolean
   /** The name that its operator gave to its site. */
   site?: string
@@ -97,7 +97,7 @@ export interface MemberSites {
   format: 1
   sites: Record<PeerKey, string | undefined>
   home?: string
-  /** The failure domains over which the voters spread. Absent unless there are three; release 0.5.0 drops it. */
+  /** The failure domains over which the voters spread. Absent unless there are three. */
   zones?: Record<PeerKey, string>
 }
 

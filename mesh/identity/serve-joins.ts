@@ -1,7 +1,6 @@
 import type NoiseSecretStream from '@hyperswarm/secret-stream'
 import type { Clock } from '../clock/clock.ts'
 import type { PeerKey } from '../link/links.ts'
-import { keyManagementLevel } from '../log/codec/feature-level.ts'
 import type { Logger } from '../logger/logger.ts'
 import { StoreError } from '../store/store.ts'
 import { type Applicant, admit, type NameUse } from './admission.ts'
@@ -122,7 +121,7 @@ export class JoinService {
 
 /** Such a node would get the keys and a membership, and then stop at the first entry that it cannot read. */
 export function refusalOfRelease(
-  { featureLevel = keyManagementLevel - 1 }: { featureLevel?: number },
+  { featureLevel = 0 }: { featureLevel?: number },
   needed: number,
 ): JoinResponse | undefined {
   if (featureLevel >= needed) return undefined

@@ -1,6 +1,7 @@
 import { expect, test } from 'bun:test'
-import { decodeCompactFrame, encodeFrameFor } from './compact-frame.ts'
+import { decodeCompactFrame } from './compact-frame.ts'
 import type { Frame } from './frame.ts'
+import { encodeFrame } from './frame-codec.ts'
 import { LinkViolation } from './violation.ts'
 
 const acknowledgement = [2 ** 48 - 1, 128] as const
@@ -15,7 +16,7 @@ test.each<Frame>([
   { kind: 'use', choice: 3 },
   { kind: 'demand', state: 'closing' },
 ])('a compact $kind frame is read as written, and refused if it is cut short', (frame) => {
-  const bytes = encodeFrameFor(false, frame, acknowledgement)
+  const bytes = encodeFrame(frame, acknowledgement)
   expect(decodeCompactFrame(bytes)).toEqual({ frame, acknowledgement })
   for (let length = 1; length < bytes.length; length++) {
     expect(() => decodeCompactFrame(bytes.subarray(0, length))).toThrow(LinkViolation)

@@ -1,15 +1,8 @@
-import {
-  type Acknowledgement,
-  type DecodedFrame,
-  demandStates,
-  encodeFrame,
-  type Frame,
-  maxPayloadBytes,
-} from './frame.ts'
+import { type Acknowledgement, type DecodedFrame, demandStates, type Frame, maxPayloadBytes } from './frame.ts'
 import { LinkViolation } from './violation.ts'
 
 /**
- * The encoding for peers whose hello says `isQuiet`. The first byte has its high bit set, three flags and the kind. Varints
+ * The encoding of all frames but hello and bye. The first byte has its high bit set, three flags and the kind. Varints
  * follow: the two acknowledgements, then the fields of the kind. A data frame ends with its payload.
  */
 const compactBit = 0x80
@@ -25,19 +18,7 @@ type CompactFrame = Extract<Frame, { kind: (typeof kinds)[number] }>
 
 export const isCompact = (bytes: Buffer): boolean => ((bytes[0] ?? 0) & compactBit) !== 0
 
-/** Encodes a frame in the shortest form that the peer reads. */
-export function encodeFrameFor(
-  isPeerOlder: boolean,
-  frame: Frame,
-  acknowledgement: Acknowledgement,
-  alloc: (bytes: number) => Buffer = Buffer.allocUnsafe,
-): Buffer {
-  if (frame.kind === 'hello' || frame.kind === 'bye') return encodeFrame(frame, acknowledgement, alloc)
-  if (isPeerOlder && frame.kind !== 'demand') return encodeFrame(frame, acknowledgement, alloc)
-  return encodeCompactFrame(frame, acknowledgement, alloc)
-}
-
-function encodeCompactFrame(
+export function encodeCompactFrame(
   frame: CompactFrame,
   acknowledgement: Acknowledgement,
   alloc: (bytes: number) => Buffer,

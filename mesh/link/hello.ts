@@ -23,8 +23,8 @@ export interface Hello {
   received: number[]
   /** Names, by the index that data frames of this end use. */
   protocols: string[]
-  /** This end reads compact frames, closes links that nobody wants, and pings rarely on paths that are not local. */
-  isQuiet?: boolean
+  /** Part of the frozen format: a peer that has been off for several releases sends compact frames only if it sees this. */
+  isQuiet: true
   /** This end sees that the connection is direct and leaves its local network. */
   isRemote?: boolean
 }
@@ -49,6 +49,7 @@ export function parseHello(text: string): Hello {
     )
   }
   const isSane =
+    hello.isQuiet === true &&
     isHalf(hello.self) &&
     (hello.peer === undefined || isHalf(hello.peer)) &&
     Array.isArray(hello.received) &&

@@ -5,7 +5,7 @@ import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { heldBytes } from '../../test/memory/held-bytes.ts'
 import { seededRandom } from '../../test/random/random.ts'
 import { dialWebSocket } from '../websocket/dial.ts'
-import { decodeFrame, encodeFrame } from './frame.ts'
+import { decodeFrame, encodeFrame } from './frame-codec.ts'
 import { encodeHello, linkFormat } from './hello.ts'
 import { introduce, type Node, Recorder, startNode } from './test/node.ts'
 import { LinkViolation } from './violation.ts'
@@ -27,7 +27,7 @@ test('random bytes are a frame, or a violation, and nothing else', () => {
   const random = seededRandom(7)
   for (let count = 0; count < 20_000; count++) {
     const bytes = Buffer.from(Array.from({ length: Math.floor(random() * 60) }, () => Math.floor(random() * 256)))
-    if (random() < 0.9 && bytes.length > 0) bytes[0] = Math.floor(random() * 8)
+    if (random() < 0.9 && bytes.length > 0) bytes[0] = Math.floor(random() * 8) | (bytes[0]! & 0x80)
     try {
       decodeFrame(bytes)
     } catch (error) {
@@ -42,6 +42,7 @@ const madness: [string, () => Buffer[]][] = [
   ['a message before hello', () => [encodeFrame({ kind: 'use', choice: 1 }, [0, 0])]],
   ['a hello of another format', () => [hello({ format: 99 })]],
   ['a hello with wrong fields', () => [hello({ received: ['many'] })]],
+  ['a hello without isQuiet', () => [hello({ isQuiet: undefined })]],
   ['a hello that is not JSON', () => [encodeFrame({ kind: 'hello', text: '{' }, [0, 0])]],
   ['two hellos', () => [hello({}), hello({})]],
   ['what was never sent acknowledged', () => [hello({}), encodeFrame({ kind: 'acknowledgement' }, [5, 5])]],
@@ -72,6 +73,7 @@ function hello(fields: object): Buffer {
     self: { process: randomBytes(16).toString('hex'), session: 0 },
     received: [0, 0],
     protocols: ['x'],
+    isQuiet: true,
     ...fields,
   }
   return encodeFrame({ kind: 'hello', text: encodeHello(whole as Parameters<typeof encodeHello>[0]) }, [0, 0])

@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { encodeFrameFor } from './compact-frame.ts'
+import { encodeFrame } from './frame-codec.ts'
 import { Link } from './link.ts'
 import type { LinkEffect } from './link-effect.ts'
 import type { PathKind } from './links.ts'
@@ -53,7 +53,7 @@ class Pair {
   #do(name: 'a' | 'b', effect: LinkEffect): void {
     const other = this[name === 'a' ? 'b' : 'a']
     if (effect.kind === 'write' && !this.silent.has(effect.path)) {
-      const bytes = encodeFrameFor(false, effect.frame, effect.acknowledgement)
+      const bytes = encodeFrame(effect.frame, effect.acknowledgement)
       const arrive = () => other.receive(effect.path, bytes, this.nowMs)
       const isUse = effect.frame.kind === 'use'
       if (isUse && effect.path === this.slow) this.#late.push(arrive)
@@ -151,7 +151,7 @@ test('a timer that is late by a stall of this host kills no way', () => {
   expect(pair.a.active?.id).toBe(1)
   // What had come meanwhile is read in the same turn.
   if (ping?.kind !== 'write') throw new Error('no ping')
-  pair.b.receive(1, encodeFrameFor(false, ping.frame, ping.acknowledgement), pair.nowMs)
+  pair.b.receive(1, encodeFrame(ping.frame, ping.acknowledgement), pair.nowMs)
   pair.settle().pass(1000)
   expect(pair.a.active?.id).toBe(1)
 })

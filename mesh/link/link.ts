@@ -1,4 +1,3 @@
-import { decodeCompactFrame, isCompact } from './compact-frame.ts'
 import { IdleClose } from './demand/idle-close.ts'
 import {
   type Acknowledgement,
@@ -7,9 +6,9 @@ import {
   type DataFrame,
   type DecodedFrame,
   type DemandState,
-  decodeFrame,
   type Frame,
 } from './frame.ts'
+import { decodeFrame } from './frame-codec.ts'
 import { encodeHello, isSameEnd, linkFormat, parseHello, type SessionEndId } from './hello.ts'
 import type { Delivery } from './keep-alive/keep-alive.ts'
 import type { LinkEffect } from './link-effect.ts'
@@ -40,8 +39,6 @@ interface LinkOptions {
 export class Link {
   /** Whether this end wants the link open. Call `advance` after changing it. */
   isWanted = true
-  /** True if the peer's last hello was that of an earlier release, which keeps all links open. */
-  isPeerOlder = false
   wayChanges = 0
   lastError: string | undefined
   readonly #options: LinkOptions
@@ -134,7 +131,7 @@ export class Link {
     const path = this.#paths.get(id)
     if (path === undefined) return
     try {
-      const decoded = isCompact(bytes) ? decodeCompactFrame(bytes) : decodeFrame(bytes)
+      const decoded = decodeFrame(bytes)
       this.#paths.heard(path, nowMs)
       if (decoded?.frame.kind === 'hello') this.#hello(path, decoded.frame.text, nowMs)
       else if (decoded?.frame.kind === 'bye') {
@@ -167,7 +164,7 @@ export class Link {
     this.#paths.advance(nowMs, this.#session?.isOutstanding ?? false, delivery)
     const { active } = this
     if (active !== undefined) {
-      const state = this.isPeerOlder ? undefined : this.#idleClose.announcement(this.isWanted, this.#session!.isDrained)
+      const state = this.#idleClose.announcement(this.isWanted, this.#session!.isDrained)
       if (state !== undefined) this.#write(active, { kind: 'demand', state })
       if (nowMs >= this.#acknowledgeAtMs()) this.#write(active, { kind: 'acknowledgement' })
     }
@@ -211,7 +208,6 @@ export class Link {
       this.end('the two ends disagree on what was sent')
       return
     }
-    this.isPeerOlder = hello.isQuiet !== true
     path.attach(hello, nowMs)
     this.#paths.attached(path, nowMs)
   }

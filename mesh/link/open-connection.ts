@@ -1,6 +1,6 @@
-import { encodeFrameFor } from './compact-frame.ts'
 import type { DatagramPath, PathSocket } from './datagram-path.ts'
 import type { Acknowledgement, Frame } from './frame.ts'
+import { encodeFrame } from './frame-codec.ts'
 import type { Delivery } from './keep-alive/keep-alive.ts'
 import type { Waiting } from './session.ts'
 import type { Connection } from './transport.ts'
@@ -103,10 +103,10 @@ export class OpenConnection {
   }
 
   /** Returns the size before encryption. */
-  write(frame: Frame, acknowledgement: Acknowledgement, isPeerOlder: boolean): number {
+  write(frame: Frame, acknowledgement: Acknowledgement): number {
     if (this.#isOver) return 0
     const { stream } = this.connection
-    const bytes = encodeFrameFor(isPeerOlder, frame, acknowledgement, (size) => stream.alloc(size))
+    const bytes = encodeFrame(frame, acknowledgement, (size) => stream.alloc(size))
     stream.write(bytes)
     return bytes.length
   }

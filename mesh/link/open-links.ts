@@ -50,7 +50,7 @@ export async function openLinks(options: LinksOptions): Promise<Links> {
 /** A removed node gets no session, and nothing that it sends is read. */
 function sendNotice(connection: Connection, notice: string): void {
   const open = new OpenConnection(connection, { received() {}, drained() {}, doubted() {}, lost() {} })
-  open.write({ kind: 'bye', reason: `this node is no longer a member\n${notice}` }, [0, 0], true)
+  open.write({ kind: 'bye', reason: `this node is no longer a member\n${notice}` }, [0, 0])
   open.end(noticeTimeoutMs)
 }
 

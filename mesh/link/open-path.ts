@@ -36,7 +36,7 @@ export class OpenPath {
   challengeToken: number | undefined
   readonly #isChooser: boolean
   readonly #openedAtMs: number
-  #hello: Pick<Hello, 'isQuiet' | 'isRemote'> | undefined
+  #hello: Pick<Hello, 'isRemote'> | undefined
 
   constructor(id: number, traits: PathTraits, isChooser: boolean, nowMs: number) {
     this.id = id
@@ -62,14 +62,14 @@ export class OpenPath {
     return this.#openedAtMs + helloTimeoutMs[this.traits.isLocal ? 'local' : 'remote']
   }
 
-  attach({ isQuiet, isRemote }: Hello, nowMs: number): void {
-    this.#hello = { isQuiet, isRemote }
+  attach({ isRemote }: Hello, nowMs: number): void {
+    this.#hello = { isRemote }
     this.change(this.traits, nowMs)
   }
 
   change(traits: PathTraits, nowMs: number): void {
     this.traits = traits
-    const isQuiet = this.#hello?.isQuiet === true && !this.isLocal
+    const isQuiet = this.isAttached && !this.isLocal
     if (isQuiet === this.keepAlive.isQuiet) return
     this.keepAlive = new (isQuiet ? QuietKeepAlive : FrequentKeepAlive)(this.#isChooser, nowMs)
   }

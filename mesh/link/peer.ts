@@ -188,7 +188,7 @@ export class Peer {
       for (;;) {
         const frame = this.#link.take(active.waiting, nowMs)
         if (frame === undefined) break
-        this.#demand.report.sentBytes += active.write(frame, this.#link.acknowledgement, this.#link.isPeerOlder)
+        this.#demand.report.sentBytes += active.write(frame, this.#link.acknowledgement)
       }
       this.#channels?.drained()
     }
@@ -214,7 +214,7 @@ export class Peer {
     switch (effect.kind) {
       case 'write': {
         const connection = this.#connections.get(effect.path)?.open
-        const bytes = connection?.write(effect.frame, effect.acknowledgement, this.#link.isPeerOlder)
+        const bytes = connection?.write(effect.frame, effect.acknowledgement)
         this.#demand.report.sentBytes += bytes ?? 0
         return
       }

@@ -1,4 +1,4 @@
-/** What a member announces about its network. A member of release 0.3.0 announces nothing, and is taken to be reachable. */
+/** What a member announces about its network. A member that announces nothing is taken to be reachable. */
 export interface Reach {
   /** Its NAT uses a new outside port for each destination. */
   hasRandomPorts?: boolean

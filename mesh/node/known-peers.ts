@@ -47,7 +47,7 @@ export function writeKnownPeers(path: string, { peers, rendezvous, standing, vot
   return writePrivateFile(path, `${JSON.stringify(file)}\n`)
 }
 
-/** Stores the DHT of a token or snapshot as one line. It is not in the file of the peers, which earlier releases rewrite. */
+/** Stores the DHT of a token or snapshot as one line. */
 export function writeJoinedDht(path: string, dht: string | undefined): Promise<void> {
   return dht === undefined ? rm(path, { force: true }) : writePrivateFile(path, `${dht}\n`)
 }

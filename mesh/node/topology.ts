@@ -20,5 +20,5 @@ export function topologyOf(membership: Membership): Topology {
       ...membership.siteOf(key),
     }
   })
-  return { members, wantedVoters: membership.wantedVoters ?? voterRules.wantedVoters, isQuiet: membership.isQuiet }
+  return { members, wantedVoters: membership.wantedVoters ?? voterRules.wantedVoters }
 }

@@ -3,7 +3,7 @@ import { hostProxy } from './proxy.ts'
 
 const proxy = 'http://proxy.test:3128'
 
-// Release 0.3.0 left the choice to Bun's fetch, which gives these results.
+// Bun's fetch gives the same results.
 test.each([
   [{ no_proxy: 'x' }, 's3.corp.test', proxy],
   [{ no_proxy: '.s3.corp.test' }, 's3.corp.test', undefined],

@@ -37,7 +37,7 @@ async function fiftySites(routerTickMs: number) {
       },
     })
     planner.setRaft({ voters, leader: voters[0]!, term: 1 })
-    planner.setTopology({ members, wantedVoters: 3, isQuiet: true })
+    planner.setTopology({ members, wantedVoters: 3 })
     links.setPeers(new Map(keys.map((peer) => [peer, { udp: [], webSocket: [] }])))
     return node
   })
@@ -91,7 +91,7 @@ test('a learner that reads that its parent is gone keeps that parent while it of
   const gone = members.map((member) => ({ ...member, isGone: learners.includes(member.key) }))
   // Real links linger after they have left the plan.
   for (const peer of plan!.standing) sites.nodes.at(-1)!.links.hold(peer)
-  planner.setTopology({ members: gone, wantedVoters: 3, isQuiet: true })
+  planner.setTopology({ members: gone, wantedVoters: 3 })
   await until('a voter offers a route', async () => router.table.parents.some((peer) => voters.includes(peer)))
   expect(router.table.parents[0]).toBe(parent!)
   sites.network.cut(parent!)

@@ -8,8 +8,6 @@ export interface Topology {
   /** In the order of their member numbers. */
   members: readonly PlacedMember[]
   wantedVoters: number
-  /** False while a member runs a release that needs every link open. */
-  isQuiet: boolean
 }
 
 /** This node's view of the Raft cluster. */
@@ -119,7 +117,7 @@ export class LinkPlanner {
     const topology = this.#topology
     if (this.#placedFor.topology === topology && this.#placedFor.voters === voters.join()) return
     this.#placedFor = { topology, voters: voters.join() }
-    const isPlaced = topology?.isQuiet && voters.length > 0 && topology.members.some(({ key }) => key === self)
+    const isPlaced = topology !== undefined && voters.length > 0 && topology.members.some(({ key }) => key === self)
     this.#place = isPlaced ? placeInTree(self, { ...topology, voters }) : undefined
     for (const changed of this.#watchers) changed()
   }
@@ -147,14 +145,14 @@ export class LinkPlanner {
 
   #linkPlan(voters: readonly PeerKey[]): LinkPlan | undefined {
     const { router, clock, tickMs } = this.#options
-    const { members = [], isQuiet = true } = this.#topology ?? {}
+    const members = this.#topology?.members ?? []
     const own = this.#place?.standing ?? this.#initial?.standing
     const { offer, offeredVoters } = router.table
     const nowMs = clock.monotonicMs()
     const isRouted = (offer?.term ?? 0) > 0
     if (isRouted) this.#routedMs = nowMs
     this.#wasRouted ||= isRouted
-    if (!isQuiet || own === undefined) return undefined
+    if (own === undefined) return undefined
     const { relays, gone } = this.#keys
     const all = members.length > 0 ? this.#keys.all : (this.#initial?.all ?? [])
     const lostTicks = isRouted ? 0 : (nowMs - this.#routedMs) / tickMs - this.#patienceTicks(all)

@@ -17,7 +17,7 @@ const maxBatchBytes = 30 * 1024
 export class Neighbour {
   /** Traffic on a local network is not compressed. */
   isLocal = false
-  /** The peer has announced the same log. A peer of an earlier release never does. */
+  /** The peer has announced the same log. */
   isAgreed = false
   readonly #channel: Channel
   readonly #compressor: MessageCompressor

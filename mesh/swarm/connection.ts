@@ -29,7 +29,7 @@ export async function connectionOf(
     isInitiator: stream.isInitiator,
   }
   // The link has its own pings. Disabling the keepalive only here keeps secret-stream's filter for the empty keepalive
-  // messages of earlier releases, which `connectionKeepAlive: false` would pass on as data.
+  // messages that a peer may send first, which `connectionKeepAlive: false` would pass on as data.
   stream.setKeepAlive(0)
   const update = () => {
     Object.assign(connection, pathOf(raw, node))

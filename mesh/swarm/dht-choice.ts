@@ -22,7 +22,7 @@ export function formatDht(dht: Dht): string {
   return typeof dht === 'string' ? dht : dht.hosts.join(',')
 }
 
-/** A DHT as records and messages name it. Releases up to 0.3.0 know only `usesPublicDht`. */
+/** A DHT as records and messages name it. */
 export interface DhtUse {
   usesPublicDht?: boolean
   /** `host:port` of the bootstrap nodes of a private DHT. */

@@ -24,7 +24,7 @@ export interface Offer {
 }
 
 export interface RelayAnswer {
-  /** Only on request, and not from release 0.3.0. */
+  /** Only on request. */
   hosts?: Hosts
   relay: Relay
   rttMs: number
@@ -98,7 +98,7 @@ export class RendezvousPlugin extends Plugin {
   }
 }
 
-/** The hosts follow as text. Release 0.3.0 accepts no longer reply, and never asks for one. */
+/** The hosts follow as text. They are sent only on request. */
 function encodeReply({ publicKey, port, hosts }: Offer, withHosts: boolean): Buffer {
   const reply = Buffer.alloc(replyBytes)
   publicKey.copy(reply)

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import NoiseSecretStream from '@hyperswarm/secret-stream'
 import { keyPair } from 'hypercore-crypto'
 import { systemClock } from '../../clock/clock.ts'
+import { knownFeatureLevel } from '../../log/codec/feature-level.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import { MemoryStore } from '../../store/test/memory.ts'
 import { admit, admitFounder, removeMember } from '../admission.ts'
@@ -28,7 +29,7 @@ const snapshotRevision = 100
 const opened: Membership[] = []
 
 /** The cluster restored on `office`, from a snapshot in which `suspect` is quarantined. */
-async function restore(keyring: Keyring = nextGeneration(original)) {
+async function restore(keyring: Keyring = nextGeneration(original), level = knownFeatureLevel) {
   const { drops, adds } = new FormerMembers().rewrite('office')
   for (const [number, name] of names.entries()) {
     const role = name === 'till' ? 'edge' : 'peer'
@@ -42,7 +43,7 @@ async function restore(keyring: Keyring = nextGeneration(original)) {
   await membership.change('restored', () => ({ changes: adds(snapshotRevision), preconditions: [], value: undefined }))
   await membership.change('founded', () => admitFounder(membership, 'ff'.repeat(32), 'office', 0))
   const liveKeyring = new LiveKeyring(keyring)
-  const service = new RejoinService({ ...shared, membership, liveKeyring, settings: {}, featureLevel: () => 1 })
+  const service = new RejoinService({ ...shared, membership, liveKeyring, settings: {}, featureLevel: () => level })
 
   const invite = (name: string, proof = invitationProof(recoveryKey, lineageOf(keyring)!, keyOf(name))) => {
     const invitation = { proof, stamp: invitationStamp(liveKeyring.current, keyOf(name)) }
@@ -107,6 +108,13 @@ test("a cluster without the recovery key captures nobody, even with another rest
   await thief.invite('shop', invitationProof(recoveryKey, lineageOf(cluster.keyring)!, keyOf('shop')))
   expect(await thief.ask('shop')).toEqual(waiting('another recovery key'))
   expect(thief.awaited()).toContain('shop')
+})
+
+test.each(['shop', 'till'])('%s cannot rejoin with a release that is too old for the cluster', async (name) => {
+  const { ask, invite, awaited } = await restore(undefined, knownFeatureLevel + 1)
+  await invite(name)
+  expect(JSON.stringify(await ask(name))).toContain('too old for the cluster')
+  expect(awaited()).toContain(name)
 })
 
 test('an invited node stays where it is if following would take it back', async () => {

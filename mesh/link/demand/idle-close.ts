@@ -6,7 +6,7 @@ import type { DemandState } from '../frame.ts'
  * and otherwise makes its own proposal later. Pure.
  */
 export class IdleClose {
-  /** True until the peer announces otherwise. An earlier release never does. */
+  /** True until the peer announces otherwise. */
   isWantedByPeer = true
   /** What was last announced on the active path. */
   #announced: DemandState | undefined

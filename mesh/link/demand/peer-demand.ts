@@ -136,7 +136,7 @@ export class PeerDemand {
     const { id, isLocal } = this.#link.active!
     this.#wasConnected = true
     this.#demand.connected()
-    this.dials.connected(open.connection, transport, this.#link.isWanted || this.#link.isPeerOlder)
+    this.dials.connected(open.connection, transport, this.#link.isWanted)
     const state = { state: 'connected', isLocal, way, via, host } as const
     return this.report.connected(id, state, this.#demand.isStanding, this.#link.session?.peer.process)
   }
@@ -155,7 +155,6 @@ export class PeerDemand {
   }
 
   #dialReason(): DemandKind | undefined {
-    if (this.#link.isPeerOlder) return 'standing'
     return this.#demand.dialReason(this.#link.session !== undefined, this.#nowMs())
   }
 

@@ -9,7 +9,7 @@ const outstandingSilenceMs = 500
 const reservePingMs = 15_000
 const reserveDeadMs = 40_000
 
-/** The keep-alive of local paths and of paths to earlier releases. It notices a dead path within seconds. */
+/** The keep-alive of local paths. It notices a dead path within seconds. */
 export class FrequentKeepAlive implements KeepAlive {
   readonly isQuiet = false
   rttMs: number | undefined

@@ -131,14 +131,3 @@ test('a local path is pinged at multiples of 3 s, but only if both ends see it a
   const proxied = new SimulatedPair({ transport: 'websocket', local: ['a'] }).connect(1).pass(30_000)
   expect([proxied.a.link.active!.isLocal, proxied.a.kinds]).toEqual([false, ['ping']])
 })
-
-test('an earlier release gets its own encoding, frequent pings and prompt acknowledgements', () => {
-  const pair = new SimulatedPair({ transport: 'udx', isBOlder: true }).connect(1)
-  pair.a.link.isWanted = false
-  pair.b.send('news')
-  expect(pair.pass(100).b.link.session!.isDrained).toBe(true)
-  pair.pass(300_000)
-  expect(longestGapMs(pair.a.frames)).toBe(3000)
-  expect(pair.a.frames.filter(({ isCompact }) => isCompact)).toEqual([])
-  expect(pair.a.events).toEqual(['opened'])
-})

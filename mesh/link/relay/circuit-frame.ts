@@ -17,7 +17,7 @@ export type CircuitFrame =
   | { kind: 'close'; circuit: number; reason: string }
   /**
    * Of circuit 0, at the begin: this node knows windows other than the first. Of another, from the relay: so many bytes may
-   * be on their way in each direction, not only `circuitWindowBytes`. Earlier releases ignore it.
+   * be on their way in each direction, not only `circuitWindowBytes`.
    */
   | { kind: 'window'; circuit: number; bytes: number }
 

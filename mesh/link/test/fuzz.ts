@@ -1,6 +1,6 @@
 import { seededRandom } from '../../../test/random/random.ts'
-import { encodeFrameFor } from '../compact-frame.ts'
 import type { Acknowledgement, Frame } from '../frame.ts'
+import { encodeFrame } from '../frame-codec.ts'
 import { Link } from '../link.ts'
 import type { PathKind } from '../links.ts'
 import type { PathTraits } from '../open-path.ts'
@@ -48,8 +48,6 @@ class World {
   wayChanges = 0
   sessions = 0
   idleCloses = 0
-  /** With every fifth seed, the hellos are those of an earlier release. */
-  readonly isOlder: boolean
   /** Messages received per lane, by the sender's name for the session. */
   readonly delivered = new Map<string, [number, number]>()
   readonly #events: Event[] = []
@@ -58,7 +56,6 @@ class World {
 
   constructor(seed: number) {
     this.random = seededRandom(seed)
-    this.isOlder = seed % 5 === 0
     this.#ends = [new End(this, 'a'), new End(this, 'b')]
     this.#ends[0].other = this.#ends[1]
     this.#ends[1].other = this.#ends[0]
@@ -299,9 +296,7 @@ class End {
   #write(id: number, frame: Frame, acknowledgement: Acknowledgement): void {
     const way = this.#ways.get(id)
     if (frame.kind === 'demand' && frame.state === 'closing') this.#proposed ??= [...this.#sent.counts]
-    const isOlder = frame.kind === 'hello' && this.#world.isOlder
-    const written = isOlder ? { ...frame, text: frame.text.replace(',"isQuiet":true', '') } : frame
-    way?.pipe.send(way.index, encodeFrameFor(this.link.isPeerOlder, written, acknowledgement))
+    way?.pipe.send(way.index, encodeFrame(frame, acknowledgement))
   }
 
   #close(id: number): void {
@@ -315,7 +310,6 @@ class End {
     this.#isOpen = false
     if (!isIdle) return
     this.#world.idleCloses++
-    if (this.#world.isOlder) this.#world.fail('a link with an earlier release was closed')
     const delivered = this.#world.delivered.get(this.#sent.name) ?? [0, 0]
     if ((this.#proposed ?? this.#sent.counts).some((count, lane) => count > delivered[lane]!)) {
       this.#world.fail(`${this.#key} lost messages in a graceful close`)

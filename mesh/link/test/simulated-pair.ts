@@ -1,6 +1,6 @@
 import { seededRandom } from '../../../test/random/random.ts'
-import { encodeFrameFor } from '../compact-frame.ts'
 import type { Acknowledgement, Frame } from '../frame.ts'
+import { encodeFrame } from '../frame-codec.ts'
 import { Link } from '../link.ts'
 import type { PathTraits } from '../open-path.ts'
 
@@ -14,15 +14,13 @@ interface PairOptions {
   loss?: number
   /** The ends that see the path as local. */
   local?: Side[]
-  /** End b acts as an earlier release: its hello has no `isQuiet`, and it does not get to know that a's has. */
-  isBOlder?: boolean
 }
 
 /** One end of a `SimulatedPair`. */
 class End {
   readonly link: Link
   /** The frames written, with their sizes. */
-  frames: { kind: string; bytes: number; atMs: number; isCompact: boolean }[] = []
+  frames: { kind: string; bytes: number; atMs: number }[] = []
   readonly messages: string[] = []
   /** `opened`, `closed`, `idle` for a graceful close, and the reasons for closed connections. */
   readonly events: string[] = []
@@ -120,11 +118,9 @@ export class SimulatedPair {
     }
   }
 
-  #write(end: End, other: End, path: number, written: Frame, acknowledgement: Acknowledgement): void {
-    const isOlder = written.kind === 'hello' && this.#options.isBOlder
-    const frame = isOlder ? { ...written, text: written.text.replace(',"isQuiet":true', '') } : written
-    const bytes = encodeFrameFor(end.link.isPeerOlder, frame, acknowledgement)
-    end.frames.push({ kind: frame.kind, bytes: bytes.length, atMs: this.nowMs, isCompact: bytes[0]! >= 0x80 })
+  #write(end: End, other: End, path: number, frame: Frame, acknowledgement: Acknowledgement): void {
+    const bytes = encodeFrame(frame, acknowledgement)
+    end.frames.push({ kind: frame.kind, bytes: bytes.length, atMs: this.nowMs })
     end.inFlight++
     this.#transmit(end, path, () => {
       other.receivedPackets++

@@ -171,7 +171,7 @@ export class DirectTransport implements LinkTransport, CandidateExchange {
 
   /**
    * Gives a neighbour's IPv4 address a head start over IPv6 and over the router's mapped port. The responder waits, because
-   * release 0.3.0 does not, and because a retransmitted request arrives as soon as a restarted node listens.
+   * a retransmitted request arrives as soon as a restarted node listens.
    */
   async #isWanted(peer: PeerKey, from: string): Promise<boolean> {
     const isNeighbour = isOnLocalNetwork(from) || from === this.mapped?.host
