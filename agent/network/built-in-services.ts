@@ -2,7 +2,7 @@ import type { Client } from '../../api/client/client.ts'
 import { nodes } from '../../api/schema/generated/resources.ts'
 import type { Node } from '../../api/schema/generated/types/core-v1.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
-import { formatAddress, formatCidr } from './address/address.ts'
+import { formatAddress } from './address/address.ts'
 import type { ClusterDns } from './dns/cluster-dns.ts'
 import type { AllowRule } from './host-firewall/chain.ts'
 import { isByKernel, peerOf } from './inter-node/peer.ts'
@@ -71,13 +71,13 @@ export class BuiltInServices {
     const { nodeName, dnsAddress: serviceAddress, nodeAddress: address } = this.#options
     const others = all.flatMap((node): FallbackDns[] => {
       const peer = node.metadata?.name === nodeName ? undefined : peerOf(node)
-      if (peer === undefined) return []
+      const port = agentPortsOf(node)?.dns
+      if (peer === undefined || port === undefined) return []
       const isReady = !node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True')
       const transport = transports.get(peer.name)
       // An idle peer's route leads to the TUN device, which goes away with the agent.
       const isReachedByKernel = isByKernel(transport) && !transport?.isIdle && transport?.isWorking !== false
-      const place = { address: formatAddress(peer.nodeAddress), podCidrs: peer.podCidrs.map(formatCidr) }
-      return [{ ...place, port: agentPortsOf(node)?.dns, isReady, isReachedByKernel }]
+      return [{ address: formatAddress(peer.nodeAddress), port, isReady, isReachedByKernel }]
     })
     const own = { address, port: this.#options.ports.dns }
     const frontends = dnsFrontends({ serviceAddress, own, canSeeListeners: this.#canSeeListeners }, others)

@@ -143,10 +143,7 @@ test('DNS falls back to another node while this node does not listen', async () 
     own: { address: lan, port: 5353 },
     canSeeListeners: await rules.canSeeListeners(),
   }
-  rules.set(
-    'dns',
-    dnsFrontends(local, [{ address: b, port: 8080, podCidrs: [], isReady: true, isReachedByKernel: true }]),
-  )
+  rules.set('dns', dnsFrontends(local, [{ address: b, port: 8080, isReady: true, isReachedByKernel: true }]))
   await rules.apply()
   if (local.canSeeListeners) expect(await source(podA, 'fd43::a', 53)).toBe(`b ${a}`)
   servers.push(await node.enter(() => echo('own', lan, 5353)))

@@ -12,7 +12,7 @@ export interface NodeTransport {
   isWorking: boolean
   /** No pod traffic goes to or from the node. `isWorking` is then the state of its link, and `way` the one last used. */
   isIdle?: boolean
-  /** The last result of probes from pod to pod. Untested: the node is idle, off, starting, or of an older release. */
+  /** The last result of probes from pod to pod. Untested: the node is idle, off or starting. */
   pods?: 'ok' | 'failing' | 'untested'
   roundTripMs?: number
   /** Share of probes in the last minute. */

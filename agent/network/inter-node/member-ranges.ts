@@ -13,7 +13,7 @@ export interface MemberRange {
 
 /**
  * Node objects with the addresses that their members really have. A member's number changes when it is restored or joins
- * again, and its Node has the old addresses until its own agent has corrected them, which an older release never does.
+ * again, and its Node has the old addresses until its own agent has corrected them.
  * The Node of a former member is left out once its addresses belong to a member. Pure.
  */
 export function withMemberRanges(nodes: readonly Node[], members: ReadonlyMap<string, MemberRange>): Node[] {

@@ -18,7 +18,7 @@ export interface PeerLink {
   sessionId: number | undefined
   /** There is a session, and a connection under it. */
   isLinked: boolean
-  /** The link's direct UDP path, if the peer's tunnel listens there. */
+  /** The link's direct UDP path, once the peer's tunnel has announced itself. */
   path?: DatagramPath
   /** The peer's last message and the secret of its session. They outlast the session, as the tunnel's paths may. */
   heard: { keys: SessionSecret; message: NetworkMessage; sessionId: number } | undefined
@@ -110,7 +110,7 @@ export class NetworkLinks {
     const { peer, state } = status
     const isLinked = this.#packets.has(peer) && state === 'connected'
     const heard = this.#heard.get(peer)
-    const path = heard?.message.usesLinkPath ? this.#links.pathOf(peer) : undefined
+    const path = heard && this.#links.pathOf(peer)
     return { status, sessionId: this.#sessions.get(peer)?.id, isLinked, path, heard }
   }
 
@@ -202,8 +202,7 @@ export class NetworkLinks {
     const [session, announcement] = [this.#sessions.get(peer), this.#announcements.get(peer)]
     if (session === undefined || announcement === undefined) return
     const key = keyPairOf(session).publicKey
-    const own = { ...this.#own, observed: [], usesLinkPath: true }
-    const message = encodeMessage({ key, ...own, ...announcement, probeTarget: this.#probeTarget })
+    const message = encodeMessage({ key, ...this.#own, ...announcement, probeTarget: this.#probeTarget })
     const text = message.toString()
     if (text === session.said) return
     session.said = text

@@ -12,10 +12,6 @@ export interface NetworkMessage {
   key: string
   /** The tunnel's socket at the addresses of the node's own networks, best first. */
   endpoints: Endpoint[]
-  /** The tunnel's socket as others see it. Only earlier releases name any. */
-  observed: Endpoint[]
-  /** The sender's tunnel listens on the path of the link. Absent in earlier releases. */
-  usesLinkPath?: boolean
   /**
    * Present if the sender's pods have IPv6. For each IPv4 address in `endpoints`, the link-local IPv6 address of the same
    * device, which is the next hop of IPv6 routes to the sender.
@@ -23,24 +19,21 @@ export interface NetworkMessage {
   nextHops?: Record<string, string>
   /** The transports that the sender can use towards the receiver. */
   offered: TransportKind[]
-  /** The address that answers probes of the pod network. Absent while the sender starts or stops, and in older releases. */
+  /** The address that answers probes of the pod network. Absent while the sender starts or stops. */
   probeTarget?: string
-  /**
-   * Changes whenever the sender wants the receiver to probe the path. Absent in releases that probe all the time, which
-   * is how they are recognized.
-   */
-  wakes?: number
+  /** Changes whenever the sender wants the receiver to probe the path. */
+  wakes: number
   /** The interval at which the sender wants heartbeats, if the receiver is its neighbour. */
   heartbeatMs?: number
 }
 
 export const maxEndpoints = 4
-const maxObserved = 2
 const maxMessageBytes = 4096
 
-export function encodeMessage({ endpoints, observed, ...rest }: NetworkMessage): Buffer {
-  const texts = (list: Endpoint[]) => list.map(({ address, port }) => `${address} ${port}`)
-  return Buffer.from(JSON.stringify({ ...rest, endpoints: texts(endpoints), observed: texts(observed) }))
+export function encodeMessage({ endpoints, ...rest }: NetworkMessage): Buffer {
+  const texts = endpoints.map(({ address, port }) => `${address} ${port}`)
+  // Release 0.6.0 rejects a message without `observed`, and does not use the link's path without `usesLinkPath`.
+  return Buffer.from(JSON.stringify({ ...rest, endpoints: texts, observed: [], usesLinkPath: true }))
 }
 
 /** Returns undefined for a malformed message. Transports that this release does not know are dropped. */
@@ -53,20 +46,17 @@ export function decodeMessage(bytes: Uint8Array): NetworkMessage | undefined {
     return undefined
   }
   if (typeof value !== 'object' || value === null) return undefined
-  const { key, endpoints, observed, offered, probeTarget, wakes, heartbeatMs, nextHops, usesLinkPath } =
-    value as Record<string, unknown>
+  const { key, endpoints, offered, probeTarget, wakes, heartbeatMs, nextHops } = value as Record<string, unknown>
   const isKey = typeof key === 'string' && /^[\w-]{43}$/.test(key)
-  if (!isKey || !Array.isArray(endpoints) || !Array.isArray(observed) || !Array.isArray(offered)) return undefined
+  if (!isKey || !Array.isArray(endpoints) || !Array.isArray(offered) || typeof wakes !== 'number') return undefined
   const { fast, slow } = heartbeatIntervalsMs
   return {
     key,
     endpoints: endpoints.slice(0, maxEndpoints).flatMap(readEndpoint),
-    observed: observed.slice(0, maxObserved).flatMap(readEndpoint),
-    usesLinkPath: usesLinkPath === true || undefined,
     offered: transportKinds.filter((kind) => offered.includes(kind)),
     probeTarget: typeof probeTarget === 'string' && parseAddress(probeTarget) ? probeTarget : undefined,
     nextHops: readNextHops(nextHops),
-    wakes: typeof wakes === 'number' ? wakes : undefined,
+    wakes,
     heartbeatMs: typeof heartbeatMs === 'number' ? Math.min(slow, Math.max(fast, Math.round(heartbeatMs))) : undefined,
   }
 }

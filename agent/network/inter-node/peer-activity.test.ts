@@ -8,7 +8,7 @@ const open: PeerLink = { ...idle, sessionId: 1, isLinked: true }
 const keys = { secret: new Uint8Array(32), isInitiator: true }
 const told = (wakes: number): PeerLink => ({
   ...open,
-  heard: { keys, sessionId: 1, message: { key: 'k', endpoints: [], observed: [], offered: [], wakes } },
+  heard: { keys, sessionId: 1, message: { key: 'k', endpoints: [], offered: [], wakes } },
 })
 
 test('a link that opens or closes for another purpose wakes only a peer on a local network', () => {

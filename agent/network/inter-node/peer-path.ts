@@ -99,11 +99,6 @@ export class PeerPath {
     return this.isActive && !this.#hasKeys ? this.#wokeMs : undefined
   }
 
-  /** Peers of earlier releases probe all the time and expect the same. */
-  get #isLegacy(): boolean {
-    return this.link.heard !== undefined && this.link.heard.message.wakes === undefined
-  }
-
   wake(cause: WakeCause, nowMs: number): void {
     this.#activeUntilMs = nowMs + this.#context.idleAfterMs
     if (cause === 'local') this.#wakes++
@@ -178,7 +173,7 @@ export class PeerPath {
   }
 
   #round(nowMs: number): void {
-    if (nowMs >= this.#activeUntilMs && !this.#isLegacy) {
+    if (nowMs >= this.#activeUntilMs) {
       this.#rest(nowMs)
       return
     }
@@ -189,7 +184,7 @@ export class PeerPath {
     this.#configure(nowMs)
     // The receiving thread must know the keys and the candidates before the first reply arrives.
     this.#context.tunnel.commit()
-    if (this.prober.round(nowMs - this.#roundedMs, this.#isLegacy, this.#kernelTraffic) !== 0) this.use(nowMs)
+    if (this.prober.round(nowMs - this.#roundedMs, this.#kernelTraffic) !== 0) this.use(nowMs)
     this.#kernelTraffic = 0
     this.#roundedMs = nowMs
   }
@@ -302,7 +297,6 @@ export class PeerPath {
       isNarrow: selected?.kind === 'tunnel' && (selected.mtu ?? maxTunnelMtu) < minIpv6Mtu,
       isActive,
       isNeighbour,
-      isWatched: isNeighbour && !this.#isLegacy,
       isLinked,
       heartbeat: intervalMs === undefined ? undefined : { intervalMs, isInner },
     })

@@ -31,9 +31,7 @@ export const portAnnotations = ({ api, dns }: AgentPorts): Record<string, string
   [annotations.dns]: `${dns}`,
 })
 
-/**
- * A node's ports. Undefined for a node of an earlier release, which serves DNS on port 53 and has no separate API port.
- */
+/** A node's ports. Undefined until the node has published them. */
 export function agentPortsOf({ metadata }: Node): AgentPorts | undefined {
   const port = (name: keyof typeof annotations) => Number(metadata?.annotations?.[annotations[name]])
   const ports = { api: port('api'), dns: port('dns') }

@@ -6,13 +6,13 @@ export interface ProxyState {
   ports: number[]
   /** Where it should and cannot, with who has the port. */
   taken: { port: number; by: string }[]
-  /** Absent on the nodes of releases that ignore Traefik's IngressRoutes. */
-  readsIngressRoutes?: boolean
+  /** Only written. Without it, release 0.6.0 warns that the proxy is outdated. */
+  readsIngressRoutes?: true
 }
 
 export const stateAnnotation = 'skein.local/proxy'
 
-/** Empty for a node that serves nothing, as those of earlier releases do. */
+/** Empty for a node that serves nothing. */
 export function proxyStateOf({ metadata }: Node): ProxyState {
   try {
     const { ports, taken, readsIngressRoutes } = JSON.parse(
@@ -31,10 +31,3 @@ export function proxyStateOf({ metadata }: Node): ProxyState {
 
 export const runsProxy = (node: Node | undefined): boolean =>
   node?.metadata?.labels?.['skein.local/ingress'] !== 'false'
-
-/** The names of the nodes that run a proxy which ignores IngressRoutes. */
-export const outdatedProxies = (nodes: readonly Node[]): string[] =>
-  nodes.flatMap((node) => {
-    const { ports, readsIngressRoutes } = proxyStateOf(node)
-    return ports.length > 0 && !readsIngressRoutes ? node.metadata!.name! : []
-  })

@@ -34,13 +34,13 @@ export interface NodeReport {
   ownPorts: number[]
   /** TCP ports that are kept free even while nothing listens there: SSH and the API. */
   keptPorts: number[]
-  /** Whether a program of the host keeps TCP port 22 in spite of a grant. Absent in release 0.5.0. See ssh-port.ts. */
+  /** Whether a program of the host keeps TCP port 22 in spite of a grant. See ssh-port.ts. */
   keepsSshPort?: boolean
   listeners: Listener[]
   hostPorts: HostPortClaim[]
-  /** Absent in release 0.3.0. See api/object/capabilities.ts. */
+  /** Only written. Without it, release 0.6.0 ignores the node's capabilities. */
   publishesCapabilities?: boolean
-  /** Of Skein. Absent in release 0.3.0, also after a rollback. */
+  /** Of Skein. Absent until the node has reported. */
   version?: string
 }
 
@@ -53,7 +53,7 @@ export const ownershipFieldsOf = ({ metadata, spec, status }: Node): unknown => 
 export const isAddress = (text: string): boolean => parseAddress(text) !== undefined
 export const isIpv4 = (text: string): boolean => parseAddress(text)?.length === 4
 
-/** For a node of an earlier release, or one that has not reported yet, the defaults are assumed. */
+/** For a node that has not reported yet, the defaults are assumed. */
 export function reportOf(node: Node): NodeReport {
   const { ExternalIP = [], InternalIP = [] } = Object.groupBy(node.status?.addresses ?? [], ({ type }) => type)
   const [mesh, ...own] = InternalIP

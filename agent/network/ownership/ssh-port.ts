@@ -8,6 +8,6 @@ export const sshPort = { protocol: 'TCP', port: 22 }
 export const isSshListener = ({ protocol, port, namespace }: Listener): boolean =>
   protocol === sshPort.protocol && port === sshPort.port && namespace === undefined
 
-/** False for a node of release 0.5.0 or earlier, and after its upgrade for as long as a Service or pod still has the port. */
+/** False if an earlier release gave the port to a Service or pod, for as long as that still has it. */
 export const keepsSshPort = (node: Node | undefined): boolean =>
   node?.metadata?.annotations?.[reportAnnotation] === undefined || reportOf(node).keepsSshPort === true

@@ -85,7 +85,7 @@ export class PathProbes {
     await Promise.race([Promise.all(this.#peerAttempts), Bun.sleep(1000)])
   }
 
-  /** By the other node's name; a node that is idle, off, starting or of an older release is missing. */
+  /** By the other node's name; a node that is idle, off or starting is missing. */
   peerStates(): Map<string, CheckState['state']> {
     return this.#peers.states()
   }

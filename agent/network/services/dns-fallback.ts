@@ -1,4 +1,3 @@
-import { familyOfText, ofFamily } from '../address/address.ts'
 import type { Frontend } from '../address/frontend.ts'
 
 /** The most nodes that share this node's DNS queries while its DNS is down. */
@@ -9,12 +8,8 @@ const dnsPort = 53
 export interface FallbackDns {
   /** The node's overlay address. */
   address: string
-  /**
-   * The node's DNS port. Absent for earlier releases, which listen on port 53 and whose pods query this node on port
-   * 53.
-   */
-  port?: number
-  podCidrs: string[]
+  /** The node's DNS port. */
+  port: number
   isReady: boolean
   /** Whether packets reach the node even while this node's agent is down. */
   isReachedByKernel: boolean
@@ -36,19 +31,10 @@ export interface LocalDns {
 export function dnsFrontends({ serviceAddress, own, canSeeListeners }: LocalDns, others: FallbackDns[]): Frontend[] {
   const usable = others.filter(({ isReady, isReachedByKernel }) => isReady && isReachedByKernel)
   const fallbacks = usable
-    .map(({ address, port = dnsPort }) => ({ address, port, isLocal: false }))
+    .map(({ address, port }) => ({ address, port, isLocal: false }))
     .sort((one, other) => (one.address < other.address ? -1 : 1))
     .slice(0, maxFallbacks)
-  const itself = { ...own, isLocal: false }
-  const reached = canSeeListeners ? { own, endpoints: fallbacks } : { endpoints: [itself] }
-  const onlyFrom = others
-    .filter(({ port }) => port === undefined)
-    .flatMap(({ podCidrs }) => ofFamily(podCidrs, familyOfText(own.address)))
-    .sort()
-  return (['udp', 'tcp'] as const).flatMap((protocol): Frontend[] => {
-    const frontend = { protocol, port: dnsPort, scope: 'cluster' } as const
-    const service = { ...frontend, address: serviceAddress, ...reached }
-    if (onlyFrom.length === 0) return [service]
-    return [service, { ...frontend, address: own.address, endpoints: [itself], onlyFrom }]
-  })
+  const reached = canSeeListeners ? { own, endpoints: fallbacks } : { endpoints: [{ ...own, isLocal: false }] }
+  const frontend = { address: serviceAddress, port: dnsPort, scope: 'cluster', ...reached } as const
+  return (['udp', 'tcp'] as const).map((protocol): Frontend => ({ ...frontend, protocol }))
 }

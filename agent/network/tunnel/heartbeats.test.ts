@@ -13,7 +13,7 @@ function nodeWith(count: number, intervalMs: number) {
     ({ peer }, _index, plain) => inFlight.push([peer.name, plain]),
   )
   const peerAt = (_: unknown, slot: number) =>
-    ({ name: `n${slot}`, slot, isWatched: true, heartbeat: { intervalMs, index: 0 } }) as TunnelPeer
+    ({ name: `n${slot}`, slot, isNeighbour: true, heartbeat: { intervalMs, index: 0 } }) as TunnelPeer
   heartbeats.setPeers(Array.from({ length: count }, peerAt).map((peer) => ({ peer })))
   let nowMs = 0
   /** Returns the number of wake-ups. */

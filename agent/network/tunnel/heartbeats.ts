@@ -49,8 +49,8 @@ export class Heartbeats<P extends { peer: TunnelPeer }> {
     const known = this.#neighbours
     this.#neighbours = new Map()
     for (const to of peers) {
-      const { name, isWatched, heartbeat } = to.peer
-      if (!isWatched && heartbeat === undefined) continue
+      const { name, isNeighbour, heartbeat } = to.peer
+      if (!isNeighbour && heartbeat === undefined) continue
       const sending = { sentSequence: 0, sentIntervalMs: undefined, sendAtMs: 0 }
       const watching = {
         receivedSequence: undefined,
@@ -59,7 +59,7 @@ export class Heartbeats<P extends { peer: TunnelPeer }> {
         isLost: false,
       }
       const one = known.get(name)
-      this.#neighbours.set(name, { ...sending, ...watching, ...one, ...(!one?.to.peer.isWatched && watching), to })
+      this.#neighbours.set(name, { ...sending, ...watching, ...one, ...(!one?.to.peer.isNeighbour && watching), to })
     }
     this.#tickAtMs = 0
   }
@@ -68,7 +68,7 @@ export class Heartbeats<P extends { peer: TunnelPeer }> {
   take(name: string, plain: Buffer): boolean {
     if (plain.length < heartbeatBytes) return false
     const one = this.#neighbours.get(name)
-    if (!one?.to.peer.isWatched) return true
+    if (!one?.to.peer.isNeighbour) return true
     const sequence = plain[sequenceOffset]!
     const gap = (sequence - (one.receivedSequence ?? sequence - 1)) & 255
     const slot = peerOffset(one.to.peer.slot)
@@ -90,7 +90,7 @@ export class Heartbeats<P extends { peer: TunnelPeer }> {
     let perSecond = 0
     for (const one of this.#neighbours.values()) {
       intervalMs = Math.min(intervalMs, this.#sendIfDue(one, nowMs))
-      if (!one.to.peer.isWatched || !this.#watch(one, nowMs - this.#tickedMs)) continue
+      if (!one.to.peer.isNeighbour || !this.#watch(one, nowMs - this.#tickedMs)) continue
       intervalMs = Math.min(intervalMs, one.expectedMs)
       perSecond += 1000 / one.expectedMs
     }

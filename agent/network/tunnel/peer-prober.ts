@@ -137,14 +137,14 @@ export class PeerProber {
   }
 
   /** Runs one round of probing. Returns the `trafficBits` that the tunnel has seen. `moreTraffic` has those it cannot see. */
-  round(elapsedMs: number, isConstant: boolean, moreTraffic = 0): number {
+  round(elapsedMs: number, moreTraffic = 0): number {
     const traffic = Atomics.exchange(this.#memory, peerOffset(this.slot) + peerWords.traffic, 0)
     const { list, current } = this.candidates
     const answered = new Map<number, boolean>()
     for (const [index, candidate] of list.entries())
       if (candidate !== undefined) answered.set(index, this.#take(index, candidateWords.answered) !== 0)
     if ([...answered.values()].includes(true)) this.heardMs = performance.now()
-    const due = this.schedule.round({ answered, current, traffic: traffic | moreTraffic, elapsedMs, isConstant })
+    const due = this.schedule.round({ answered, current, traffic: traffic | moreTraffic, elapsedMs })
     for (const index of due) {
       this.#ping(index, list[index]!)
       this.#pings[index]!++

@@ -3,7 +3,7 @@ import { kinds } from './segment.ts'
 import { candidateOffset, candidateWords, maxCandidates, nowMs, type TunnelPeer } from './shared.ts'
 
 /**
- * A ping holds its kind, the candidate's index and generation, a byte that only earlier releases use, and the time it was
+ * A ping holds its kind, the candidate's index and generation, an unused byte, and the time it was
  * sent. The pong adds the IPv4 address and port that the ping came from.
  */
 export const pingBytes = 18
@@ -18,7 +18,7 @@ export function encodePing(index: number, generation: number): Buffer {
   return plain
 }
 
-/** Turns a ping into its reply, in place. Earlier releases pad pings to find the MTU, and expect no padding back. */
+/** Turns a ping into its reply, in place. */
 export function pongTo(ping: Buffer, source: Buffer): Buffer {
   const { address, port } = readSocketAddress(source)
   ping[0] = kinds.pong

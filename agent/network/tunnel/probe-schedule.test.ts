@@ -6,7 +6,7 @@ import { trafficBits } from './shared.ts'
 const { sent, receivedByTunnel } = trafficBits
 
 /** A peer with two endpoints and an overlay address, of which those in `working` answer by the next round. */
-function peerWith(working: number[], isConstant = false) {
+function peerWith(working: number[]) {
   const schedule = new ProbeSchedule()
   let pinged: number[] = []
   /** Runs rounds of 250 ms and returns the number of pings. */
@@ -14,7 +14,7 @@ function peerWith(working: number[], isConstant = false) {
     let pings = 0
     for (let round = 0; round < count; round++) {
       const answered = new Map([0, 1, innerIndex].map((one) => [one, pinged.includes(one) && working.includes(one)]))
-      pinged = schedule.round({ answered, current: 0, traffic: traffic(round), elapsedMs: 250, isConstant })
+      pinged = schedule.round({ answered, current: 0, traffic: traffic(round), elapsedMs: 250 })
       pings += pinged.length
     }
     return pings
@@ -67,10 +67,4 @@ test('lost pings do not kill a path on which packets arrive', () => {
   working.length = 0
   rounds(hour, () => receivedByTunnel)
   expect(alive()).toEqual([0, innerIndex])
-})
-
-test('a peer of an earlier release is pinged in every round', () => {
-  const { rounds } = peerWith([0, innerIndex], true)
-  rounds(10)
-  expect(rounds(400)).toBe(2 * 400 + 100)
 })

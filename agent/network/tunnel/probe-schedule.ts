@@ -4,7 +4,7 @@ import { maxCandidates, trafficBits } from './shared.ts'
 
 /** A path is dead after this many rounds in a row without a reply. */
 export const deadRounds = 4
-/** While no path works, all candidates are pinged in this many consecutive rounds. An earlier release expects that for hole punching. */
+/** While no path works, all candidates are pinged in this many consecutive rounds. */
 const searchRounds = 8
 /** The pauses between later sweeps. While no path works they stay below the 30 s for which a NAT keeps a mapping. */
 const failingBackoff = { firstMs: 1000, maxMs: 20_000 }
@@ -26,8 +26,6 @@ export interface Round {
   /** The `trafficBits` of pods. */
   traffic: number
   elapsedMs: number
-  /** Ping in every round regardless of traffic, as earlier releases do. */
-  isConstant: boolean
 }
 
 const unknownPath = (): PathState => ({ isAlive: false, misses: 0, isAwaited: false })
@@ -68,7 +66,7 @@ export class ProbeSchedule {
 
   /** Returns the indexes to ping now. */
   round(round: Round): number[] {
-    const { answered, elapsedMs, isConstant } = round
+    const { answered, elapsedMs } = round
     this.#takeReplies(round)
     const inner = this.paths[innerIndex]!
     const probed = answered.has(innerIndex) ? inner : this.paths[round.current ?? innerIndex]!
@@ -77,12 +75,12 @@ export class ProbeSchedule {
     if (inner.isAlive && inner.misses === 2)
       for (const path of this.paths) if (path.isAlive) path.misses = Math.max(path.misses, inner.misses)
     this.#sinceSweepMs += elapsedMs
-    const isSweep = this.#sinceSweepMs >= this.#pauseMs(probed, isConstant)
+    const isSweep = this.#sinceSweepMs >= this.#pauseMs(probed)
     if (isSweep) {
       this.#sweeps++
       this.#sinceSweepMs = 0
     }
-    const isDue = (path: PathState) => (path.isAlive ? isConstant || path.misses > 0 : path === probed && isHeard)
+    const isDue = (path: PathState) => (path.isAlive ? path.misses > 0 : path === probed && isHeard)
     const due = [...answered.keys()].filter((index) => isSweep || isDue(this.paths[index]!))
     for (const index of due) this.paths[index]!.isAwaited = true
     return due
@@ -113,10 +111,9 @@ export class ProbeSchedule {
     return isHeard
   }
 
-  #pauseMs(probed: PathState, isConstant: boolean): number {
+  #pauseMs(probed: PathState): number {
     const isWorking = probed.isAlive && this.#hasDirectPath
     if (this.#sweeps === 0) return 0
-    if (isConstant) return isWorking ? failingBackoff.firstMs : 0
     if (isWorking) return backoffMs(workingBackoff, this.#sweeps)
     return backoffMs(failingBackoff, this.#sweeps - searchRounds + 1)
   }

@@ -2,7 +2,7 @@ import { pingBytes, pingOffsets } from './ping.ts'
 import { kinds } from './segment.ts'
 import { peerOffset, peerWords } from './shared.ts'
 
-/** A receipt is a pong for this index, which no candidate has. Earlier releases therefore ignore it. */
+/** A receipt is a pong for this index, which no candidate has. */
 const receiptIndex = 255
 const sizeOffset = pingOffsets.sentMs
 /** Shorter than a round of probing, so that every round of a transfer sees a receipt. */

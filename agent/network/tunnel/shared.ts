@@ -45,10 +45,8 @@ export interface TunnelPeer {
   isNarrow?: boolean
   /** The main thread is probing this peer. If not, it is notified when a pod's packet arrives. */
   isActive: boolean
-  /** The peer is on a local network, so its traffic is not metered. */
+  /** The peer is on a local network, so its traffic is not metered, and heartbeats are expected from it. */
   isNeighbour: boolean
-  /** Heartbeats are expected from the peer. */
-  isWatched: boolean
   /** Set if the peer has asked for heartbeats: the interval, and the index of the candidate to send them to. */
   heartbeat: { intervalMs: number; index: number } | undefined
   /** The peer's slot in shared memory. It does not change while the peer exists. */

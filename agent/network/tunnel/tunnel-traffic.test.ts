@@ -70,7 +70,10 @@ beforeAll(() => {
   tunnels = openTunnels()
   connect()
   rounds = setInterval(() => {
-    for (const prober of probers) prober.round(100, true)
+    for (const prober of probers) {
+      prober.schedule.sweep()
+      prober.round(100)
+    }
     connect()
   }, 100)
 })

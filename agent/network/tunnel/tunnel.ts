@@ -59,7 +59,7 @@ export interface TunnelOptions {
 
 /** Another node's end of the tunnel. The flags are those of `TunnelPeer`, and false by default. */
 export interface TunnelEndpoint
-  extends Partial<Pick<TunnelPeer, 'isByLink' | 'isActive' | 'isNeighbour' | 'isWatched' | 'isNarrow'>> {
+  extends Partial<Pick<TunnelPeer, 'isByLink' | 'isActive' | 'isNeighbour' | 'isNarrow'>> {
   /** The node's name. */
   name: string
   keys: SessionSecret | undefined
@@ -90,7 +90,7 @@ const maxStrays = 256
 
 /**
  * Carries packets to other nodes in encrypted UDP datagrams, on the path of the link to each. Its own port serves private
- * networks and earlier releases. It consists of a TUN device with segmentation offload and two threads between the device
+ * networks. It consists of a TUN device with segmentation offload and two threads between the device
  * and the sockets. Apart from heartbeats, it sends nothing of its own accord: the caller runs each peer's `prober`.
  */
 export class Tunnel {
@@ -279,11 +279,11 @@ export class Tunnel {
 
   #describe(entry: Entry): void {
     const { name, keys, cidrs, heartbeat, isByLink = false, isActive = false, isNeighbour = false } = entry.endpoint
-    const { isWatched = false, isLinked = false, isNarrow } = entry.endpoint
+    const { isLinked = false, isNarrow } = entry.endpoint
     const { slot, isSizeKnown } = entry.prober
     const { list: candidates, current } = entry.prober.candidates
     const index = heartbeat?.isInner ? innerIndex : current
-    const flags = { isByLink, isActive, isNeighbour, isWatched, isNarrow, isLargeByLink: isLinked && !isSizeKnown }
+    const flags = { isByLink, isActive, isNeighbour, isNarrow, isLargeByLink: isLinked && !isSizeKnown }
     const beat = heartbeat && index !== undefined ? { intervalMs: heartbeat.intervalMs, index } : undefined
     const told = { name, keys, cidrs, candidates, current, slot, heartbeat: beat, ...flags }
     this.#isChanged ||= !Bun.deepEquals(told, entry.told)

@@ -31,7 +31,7 @@ function transfer(datagramBytes: number, pathBytes: number) {
     if (receipt && recordReceipt(memory, 0, receipt)) sent.receipts++
     const index = prober.candidates.list.findIndex(Boolean)
     memory[candidateOffset(0, index) + candidateWords.answered] = 1
-    if (nowMs % 250 === 0) prober.round(250, false)
+    if (nowMs % 250 === 0) prober.round(250)
     const round = mtu.advance(nowMs, 20)
     if (round === undefined) continue
     sent.probes += round.sizes.length
