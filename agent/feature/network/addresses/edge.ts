@@ -51,7 +51,6 @@ export async function start(node: Needs): Promise<Started<{ addressStates: Addre
       }
       return observer.list().some(({ state }) => state === 'down') ? outageMs / 4 : undefined
     },
-    // An uplink of release 0.5.0 refuses the call, and shows the warning's code.
     failed: ({ message }) => log.debug('the outages of addresses were not reported', { error: message }),
     retry: { firstMs: 5000, maxMs: edgeRepeatMs },
     delaysWakeAfterFailure: true,

@@ -78,7 +78,7 @@ export async function start(node: Needs): Promise<Started<{ addressStates: Addre
     const ask = ({ key, name }: Peer): Promise<AddressState[]> =>
       within(addressStatesCall.timeoutMs, addressStatesCall.ask(tunnels, key, {}), () => new Error('late'))
         .then((response) => readStates(response, name, maxAddresses))
-        // The node has failed, or runs release 0.5.0. What only it could observe stays unknown.
+        // The node has failed, or is still starting. What only it could observe stays unknown.
         .catch(() => [])
     const ofOthers = (await Promise.all(others.map(ask))).flat()
     return bestObservations([...observer.current(), ...ofOthers])

@@ -28,7 +28,7 @@ export function serveNotices(tunnels: Tunnels, used: (direction: Direction, peer
   )
 }
 
-/** Returns the round-trip time in milliseconds. The refusal of an earlier release takes just as long, so errors are ignored. */
+/** Returns the round-trip time in milliseconds. The refusal of a starting node takes just as long, so errors are ignored. */
 export async function notify(tunnels: Tunnels, peer: PeerKey, direction?: Direction): Promise<number> {
   const startMs = performance.now()
   const tunnel = await tunnels.open(peer, { purpose, metadata: direction && { direction } }, timeoutMs).catch(() => {})
@@ -81,7 +81,6 @@ export class DelayProbe {
   async #askAboutCpu(base: Base): Promise<void> {
     if (base.cpuAskedMs !== undefined && performance.now() - base.cpuAskedMs < cpuSampleMs) return
     base.cpuAskedMs = performance.now()
-    // Earlier releases do not know the call.
     base.isPeerContended = await cpuCall.ask(this.#tunnels, base.peer, null).catch(() => false)
   }
 }

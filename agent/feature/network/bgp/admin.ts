@@ -24,8 +24,6 @@ import type { NewPeer } from './rpc.ts'
 
 export interface AdminSources {
   client: Client
-  /** An earlier release would neither update nor stop BIRD. */
-  requireLevel(): Promise<unknown>
 }
 
 type Manifest = [ResourceRef, KubernetesObject & Record<string, unknown>]
@@ -36,9 +34,8 @@ const peerLabel = 'skein.local/bgp-peer'
 /** Detects a failure in 600 ms. MetalLB's defaults take 900 ms. */
 const fastBfd = { receiveInterval: 200, transmitInterval: 200, detectMultiplier: 3 }
 
-export async function enableBgp({ client, requireLevel }: AdminSources): Promise<Record<string, never>> {
+export async function enableBgp({ client }: AdminSources): Promise<Record<string, never>> {
   await refuseBesideMetalLb(client)
-  await requireLevel()
   // The marker comes first, because the next object does not enable BGP again once its CRD exists.
   const marker = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: enabledMarker } }
   await client

@@ -3,9 +3,8 @@ import type { Finding } from '../../../../api/object/object-check.ts'
 import type { ResourceRef } from '../../../../api/object/resource-ref.ts'
 import { clusterrolebindings, configmaps, deployments } from '../../../../api/schema/generated/resources.ts'
 import type { Deployment } from '../../../../api/schema/generated/types/apps-v1.ts'
-import { bgpLevel } from '../../../../mesh/log/codec/feature-level.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
-import { type Declaration, type DeclaredCrds, levelUse, settingsOfKind } from '../../../framework/state/declaration.ts'
+import { type Declaration, type DeclaredCrds, settingsOfKind } from '../../../framework/state/declaration.ts'
 import { configMap, secret } from '../../../framework/state/objects.ts'
 import { installedMetalLb, poolNamespaces } from '../load-balancer/light-index.ts'
 import { bgpCrds } from './declared-crds.ts'
@@ -33,15 +32,11 @@ async function findingsOf(object: ApiObject): Promise<Finding[]> {
 const crdsOnDemand: DeclaredCrds = {
   ...bgpCrds,
   leftToChart: 'metallb',
-  enable: async ({ client, requireLevel }) =>
-    (await import('./admin.ts')).enableBgp({ client, requireLevel: () => requireLevel(bgpUse) }),
+  enable: async ({ client }) => (await import('./admin.ts')).enableBgp({ client }),
 }
-
-export const bgpUse = levelUse(bgpLevel, 'BGP')
 
 /** References between objects are checked later, in their status, so that manifests apply in any order. */
 export const state = (): Declaration[] => [
-  bgpUse,
   configMap(enabledMarker, { isManaged: true, about: 'Exists once BGP is enabled.' }),
   secret(planName, { isManaged: true, about: 'The BGP configuration that the nodes apply.' }),
   crdsOnDemand,

@@ -7,7 +7,6 @@ import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts
 import { anyRole } from '../../../../mesh/link/links.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { ComponentSources } from '../../../cluster/component-options.ts'
-import type { LevelGate } from '../../../cluster/level-gate.ts'
 import { nameOf } from '../../../control/object/meta.ts'
 import { handle } from '../../../framework/admin-rpc.ts'
 import type { Started } from '../../../framework/feature.ts'
@@ -16,14 +15,12 @@ import type { NetworkAccess } from '../../../network/network-access.ts'
 import { addPeer, enableBgp, removePeer } from './admin.ts'
 import { type BgpPlan, planKey, planName, readBgpPlan } from './model/plan.ts'
 import { addPeerCall, enableBgpCall, listSessionsCall, removePeerCall, type SessionList } from './rpc.ts'
-import { bgpUse } from './settings.ts'
 import { type Session, sessionsOf, sessionWith } from './shared/sessions.ts'
 import { birdPaths, configurationName } from './speaker/bird-process.ts'
 import type { Speaker } from './speaker/speaker.ts'
 import { daemonFailed, invalidConfiguration } from './speaker/warnings.ts'
 
 interface Needs extends ComponentSources {
-  cluster: { levels: LevelGate }
   liveKeyring: LiveKeyring
   mesh: Mesh
   localApi: LocalApi
@@ -49,9 +46,6 @@ export async function start(node: Needs): Promise<Started> {
     async reconcile() {
       if (node.liveKeyring.current.operations.isPractice) return
       if (!plan || !(speaker || needsSpeaker(node, plan))) return
-      // The objects and their marker may be copies from another cluster, while a downgrade is still possible here.
-      if (plan.peers.length > 0 && !node.cluster.levels.has(bgpUse.level))
-        throw new Error('run skein bgp enable, or delete the BGPPeer objects')
       const { Speaker } = await import('./speaker/speaker.ts')
       const alwaysEncrypts = node.options.encrypt === 'always'
       speaker ??= new Speaker({
@@ -84,7 +78,7 @@ export async function start(node: Needs): Promise<Started> {
   }
   informer.addHandler({ added: changed, updated: changed, deleted: changed })
   changed()
-  const sources = { client, requireLevel: () => node.cluster.levels.require(bgpUse) }
+  const sources = { client }
   return {
     runnables: [{ runsOn: 'every-node', reconciler }],
     async stop() {

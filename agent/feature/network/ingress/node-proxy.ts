@@ -161,7 +161,7 @@ export class NodeProxy {
     return [
       ...this.#state.taken.map(({ port, by }) => ingressPortTaken(port, by)),
       ...this.#unloadable.backendsOf(this.#endpoints.configuration).map(routeRefused),
-      ...planWarnings(this.#plans?.own, this.#objects),
+      ...planWarnings(this.#plans?.own),
       ...(this.#failure ? [ingressFailed(this.#failure)] : []),
       ...(performance.now() - this.#hungMs < hangShownMs ? [proxyHung()] : []),
     ]

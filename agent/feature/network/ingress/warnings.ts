@@ -72,22 +72,6 @@ export const routeClosed = defineWarning(
   }),
 )
 
-export const proxyOutdated = defineWarning(
-  {
-    code: 'ingress-proxy-outdated',
-    severity: 'critical',
-    scope: 'cluster',
-    causedBy: [],
-    summary:
-      'A node runs a release that ignores IngressRoutes and the proxy settings. It may serve protected paths without their access rules.',
-    remedy: 'Upgrade the node, or label it skein.local/ingress=false.',
-  },
-  (node: string) => ({
-    subject: node,
-    text: `the node ${node} ignores the access rules of IngressRoutes and proxy settings`,
-  }),
-)
-
 export const routeSetAside = defineWarning(
   {
     code: 'ingress-route-set-aside',

@@ -34,7 +34,7 @@ const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & Confirmation
       const effect = `permanently add the ranges ${plan.ranges.clusterCidr}, ${plan.ranges.serviceCidr} and ${plan.ranges.nodeCidr}`
       if (!plan.wasEnabled) await confirm(flags, 'Continue?', [effect])
     }
-    const { ranges, wasEnabled, snapshot } = await askNode(flags, enableCall, {
+    const { ranges, wasEnabled } = await askNode(flags, enableCall, {
       clusterCidr,
       serviceCidr,
       nodeCidr,
@@ -46,12 +46,9 @@ const enable: Subcommand<RunningNodeFlags & Partial<FamilyRanges> & Confirmation
         { ranges: [ranges] },
         `Every node can use these ranges. Nothing was changed.\n${rangesTable([ranges])}`,
       )
-    if (context.output === 'text') {
-      if (snapshot) context.print(`Took backup ${snapshot}. Only a restore can now bring back the previous release.`)
-      context.print(wasEnabled ? 'The cluster has IPv6 already.' : 'IPv6 is enabled.')
-    }
+    if (context.output === 'text') context.print(wasEnabled ? 'The cluster has IPv6 already.' : 'IPv6 is enabled.')
     const status = await settled(flags)
-    printResult(context, { ...status, snapshot }, statusText(status))
+    printResult(context, status, statusText(status))
     return exitStatusOf(status)
   },
 }

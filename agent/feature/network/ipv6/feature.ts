@@ -3,7 +3,6 @@ import { defineFeature } from '../../../framework/feature.ts'
 /** Adds IPv6 to a running IPv4 cluster. */
 export const ipv6 = defineFeature({
   name: 'ipv6',
-  state: () => import('./state.ts'),
   commands: [{ name: 'ipv6', summary: 'make an IPv4 cluster dual stack', load: () => import('./command.ts') }],
   load: () => import('./start.ts'),
   edge: {

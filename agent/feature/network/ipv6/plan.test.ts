@@ -37,7 +37,7 @@ test('old and unreachable nodes are obstacles', () => {
     { peer: peer('c'), error: new Error('timeout') },
   ]
   expect(obstacles(['a', 'b', 'c', 'd'], results)).toEqual([
-    expect.stringContaining('b: runs an earlier release'),
+    expect.stringContaining('b: is still starting'),
     expect.stringContaining('c, d: cannot be reached'),
   ])
 })

@@ -72,6 +72,6 @@ export function obstacles(names: readonly string[], results: readonly PeerResult
 function problemsOf(result: PeerResult<string[]> | undefined): string[] {
   if (result !== undefined && result.error === undefined) return result.response
   return result?.error instanceof UnknownPurposeError
-    ? ['runs an earlier release or is still starting: upgrade it, or wait until it is ready']
+    ? ['is still starting: wait until it is ready']
     : ['cannot be reached: start it, or remove it with "skein node remove"']
 }

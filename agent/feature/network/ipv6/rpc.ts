@@ -25,7 +25,6 @@ export interface Enabled {
   /** The IPv6 ranges. */
   ranges: FamilyRanges
   wasEnabled: boolean
-  snapshot?: string
 }
 
 export const statusCall = adminCall('ipv6-status').reads().delegable().returns<Ipv6Status>()

@@ -14,7 +14,6 @@ import {
 import { type OwnNode, ownFamilies, ownProblems, startOwnNode } from './own-node.ts'
 import { checkCall, familiesCall } from './peer-rpc.ts'
 import { type Enabled, enableCall, type Ipv6Status, type NodeFamilies, statusCall } from './rpc.ts'
-import { ipv6Use } from './state.ts'
 
 interface Needs extends OwnNode {
   cluster: OpenCluster
@@ -47,7 +46,7 @@ const settingsOf = ({ assignment, cluster }: Needs): RangeSettings => ({
 async function enable(node: Needs, asked: Partial<FamilyRanges>, isDryRun: boolean): Promise<Enabled> {
   const { poolsOf, readPools } = await import('../load-balancer/index.ts')
   const { obstacles, plannedRanges, poolOverlaps } = await import('./plan.ts')
-  const { membership, levels } = node.cluster
+  const { membership } = node.cluster
   const plan = () => plannedRanges(settingsOf(node), asked, membership.nodes.at(-1)?.number ?? 0)
   const ranges = plan()
   if (hasIpv6(settingsOf(node))) return { ranges, wasEnabled: true }
@@ -58,10 +57,9 @@ async function enable(node: Needs, asked: Partial<FamilyRanges>, isDryRun: boole
   if (problems.length > 0)
     throw new AdminRefusal(`IPv6 cannot be enabled, and nothing was changed. ${problems.join('; ')}`)
   if (isDryRun) return { ranges, wasEnabled: false }
-  const { snapshot } = await levels.require(ipv6Use)
   await addRanges(membership, ranges)
   // Refuses if another administrator has stored other ranges meanwhile.
-  return { ranges: plan(), wasEnabled: false, snapshot }
+  return { ranges: plan(), wasEnabled: false }
 }
 
 async function status(node: Needs): Promise<Ipv6Status> {

@@ -8,7 +8,6 @@ export interface PortMappingStatus extends MappingStatus {
 
 declare module '../../../framework/status.ts' {
   interface NodeStatus {
-    /** Absent in older releases. */
     portMapping?: PortMappingStatus
   }
 }

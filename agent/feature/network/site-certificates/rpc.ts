@@ -54,7 +54,7 @@ export const addIssuerCall = adminCall('certificate-add-issuer', issuerFields)
   .logs('name', 'domains', 'email')
   .returns<void>()
 
-/** For `namespaces` and `dns`. An older agent refuses this call, where it would ignore those fields. */
+/** For `namespaces` and `dns`. */
 export const addRestrictedIssuerCall = adminCall('certificate-add-restricted-issuer', issuerFields)
   .logs('name', 'domains', 'email', 'namespaces')
   .returns<void>()

@@ -73,7 +73,6 @@ export const issuerSchema = new SettingsSchema({
       },
     },
     'account.key': accountKey,
-    // Earlier releases ignore `namespaces`. They do not find this key, so their leader cannot order for other namespaces.
     'restricted-account.key': accountKey,
     'ca.crt': {
       parse(text, reject) {
@@ -205,8 +204,7 @@ export const state = (): Declaration[] => [
       server: 'The `https://` URL of the ACME directory.',
       'account.key':
         'The account key: an unencrypted ECDSA P-256 private key in PEM format. This key or the next is required.',
-      'restricted-account.key':
-        'Replaces `account.key` if `namespaces` is set, so that earlier releases cannot use the issuer.',
+      'restricted-account.key': 'Replaces `account.key` if `namespaces` is set.',
       'ca.crt': "The CA for the ACME server's own TLS certificate, if that CA is not publicly trusted.",
       domains: 'The domains that use this issuer. If empty, the issuer is used for every public name.',
       namespaces: 'The namespaces that may use this issuer, or `*`. Required with `dns`, as is `domains`.',

@@ -12,7 +12,7 @@ import { noPeerMessage, type SitePeers } from './site-peers.ts'
 import { type StoredZone, storedZones, zonesOfSite } from './stored-zones.ts'
 import { checkZone } from './unicast/zone-updater.ts'
 
-const silentMessage = 'no node of the site has reported: it is unreachable, starting, or runs an earlier release'
+const silentMessage = 'no node of the site has reported: it is unreachable or starting'
 const shortHash = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 10)
 const secretsOf = (client: Client) => client.resource(secrets, settingsNamespace)
 

@@ -28,7 +28,7 @@ export class SitePeers {
     )
   }
 
-  /** Empty if the peer is unreachable or runs an earlier release. */
+  /** Empty if the peer is unreachable or still starting. */
   reportsOf({ key }: Peer, withNames: boolean): Promise<ZoneReport[]> {
     const asking = reportsCall.ask(this.mesh.tunnels, key, { withNames })
     return within(reportsCall.timeoutMs, asking, () => new Error('timeout')).catch(() => [])

@@ -6,7 +6,7 @@ export interface StoredZone extends ZoneSettings {
   secret: Secret
 }
 
-/** Leaves out invalid Secrets, which only a node of an earlier release accepts. */
+/** Leaves out invalid Secrets, which an earlier release may have stored. */
 export function storedZones(secrets: readonly Secret[]): StoredZone[] {
   return secrets.flatMap((secret) => {
     const { values, problems } = zoneSchema.inspect(decodeSecretData(secret.data))

@@ -13,7 +13,7 @@ const namespace = 'metallb-system'
 const router = { name: 'router', address: '192.168.1.1', asn: 64512, peerAsn: 64513 }
 let cluster: SimulatedCluster
 
-const sources = () => ({ client: cluster.client, requireLevel: async () => {} })
+const sources = () => ({ client: cluster.client })
 const plan = async () =>
   readBgpPlan(
     (await cluster.client.resource(secrets, 'kube-system').list({ fieldSelector: `metadata.name=${planName}` }))

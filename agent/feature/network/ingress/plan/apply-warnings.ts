@@ -24,7 +24,7 @@ import type { TraefikObject } from '../model/traefik-kinds.ts'
 import { clusterSettings, hasNginxController, readSettings, restrictsAccess } from '../nginx/config-map.ts'
 import { isPublic } from '../traefik/references.ts'
 import { protectiveKeys } from '../traefik/router-annotations.ts'
-import { droppedSettings, unenforcedSettings } from './settings-gaps.ts'
+import { droppedSettings } from './settings-gaps.ts'
 
 /** A warning is cut off after 1,024 characters. */
 const maxListLength = 850
@@ -164,7 +164,6 @@ export function settingsFindings(object: ConfigMap, stored: StoredObjects, clust
   return [
     ...findings,
     ...(key === settingsKey ? droppedSettings(data, sources.objects) : []),
-    ...unenforcedSettings(key, data, stored),
     ...ignoredFindings('data', settings.reader.unread.filter((one) => !settings.reader.bad.has(one)).map(nameOf)),
   ]
 }

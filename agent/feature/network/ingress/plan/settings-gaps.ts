@@ -1,9 +1,7 @@
 /** Finds the changes of the proxy's settings that would leave a cluster-wide access rule unenforced. */
-import type { Finding, StoredObjects } from '../../../../../api/object/object-check.ts'
-import { configmaps, nodes } from '../../../../../api/schema/generated/resources.ts'
-import type { ConfigMap, Node } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { Finding } from '../../../../../api/object/object-check.ts'
+import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { warningAbout } from '../../../../framework/settings-checks.ts'
-import { outdatedProxies } from '../../../../network/ownership/ingress-state.ts'
 import type { Objects } from '../model/plan-input.ts'
 import { nginxSettingsKey, settingsKey } from '../model/setting-names.ts'
 import { settingCatalogue } from '../nginx/catalogue.ts'
@@ -32,14 +30,4 @@ export function droppedSettings(data: Data, objects: Objects): Finding[] {
   return others.length > 0
     ? [warningAbout('data', `${replaces}, so these keys no longer apply: ${others.join(', ')}`)]
     : []
-}
-
-/** Earlier releases read no settings. A rule that is already stored can still be edited. */
-export function unenforcedSettings(key: string, data: Data, stored: StoredObjects): Finding[] {
-  if (outdatedProxies(stored.list(nodes) as Node[]).length === 0) return []
-  return accessKeys(data).map((name) => ({
-    ...warningAbout(`data[${name}]`, 'some nodes run a release that ignores this access rule: upgrade all nodes first'),
-    severity: key === settingsKey ? 'error' : 'warning',
-    isUnchanged: (old) => Boolean((old as ConfigMap).data?.[name]),
-  }))
 }

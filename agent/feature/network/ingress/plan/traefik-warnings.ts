@@ -1,10 +1,9 @@
 /** What `kubectl apply` prints for Traefik's kinds, and for its annotations on a Service. */
 import type { Finding, StoredObjects } from '../../../../../api/object/object-check.ts'
-import { ingressclasses, nodes } from '../../../../../api/schema/generated/resources.ts'
-import type { Node, Service } from '../../../../../api/schema/generated/types/core-v1.ts'
+import { ingressclasses } from '../../../../../api/schema/generated/resources.ts'
+import type { Service } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { closedMessage, serviceAccessRule } from '../../../../../api/schema/warning/ingress-access.ts'
 import { warningAbout } from '../../../../framework/settings-checks.ts'
-import { outdatedProxies } from '../../../../network/ownership/ingress-state.ts'
 import { attempt, MissingObject, ValidationError } from '../model/checks.ts'
 import { anyHost } from '../model/hosts.ts'
 import type { Objects } from '../model/plan-input.ts'
@@ -14,7 +13,7 @@ import { isOurTraefikObject, type TraefikObject } from '../model/traefik-kinds.t
 import { activeAccessKeys, clusterSettings } from '../nginx/config-map.ts'
 import { tlsOptionCatalogue } from '../traefik/catalogue.ts'
 import { ignoredFields } from '../traefik/fields.ts'
-import { mayRestrict, planIngressRoute } from '../traefik/ingress-route.ts'
+import { planIngressRoute } from '../traefik/ingress-route.ts'
 import { readMiddleware, tellIgnored } from '../traefik/middlewares.ts'
 import { admissionSources } from './apply-warnings.ts'
 
@@ -61,17 +60,5 @@ export function traefikFindings(object: TraefikObject, stored: StoredObjects, cl
     .map(({ message }) => warningAbout('spec', message))
   if (refusal instanceof ValidationError && !(refusal instanceof MissingObject))
     findings.unshift(warningAbout('spec', `the routes that use it respond with 503, because ${refusal.message}`))
-  if (
-    object.kind === 'IngressRoute' &&
-    mayRestrict(object.spec) &&
-    outdatedProxies(stored.list(nodes) as Node[]).length > 0
-  )
-    findings.push({
-      ...warningAbout(
-        'spec',
-        'some nodes run a release that ignores IngressRoutes, and could serve these paths unprotected: upgrade all nodes first',
-      ),
-      severity: 'error',
-    })
   return findings
 }

@@ -23,7 +23,7 @@ export interface PlannedIngressRoute {
 }
 
 /** Whether it has anything that could be an access rule. */
-export const mayRestrict = (value: unknown): boolean =>
+const mayRestrict = (value: unknown): boolean =>
   /"(middlewares":\[\{|options":|parentRefs":)/.test(JSON.stringify(value ?? {}))
 
 /** Charges the namespace's budget, and reports problems to `sources`. */

@@ -79,7 +79,7 @@ test.each([
 ] as object[])('the Middleware %j closes its route', (spec) => {
   const all = [guarded(), object('Middleware', 'a/guard', spec)]
   expect(first(all)).toBe(503)
-  expect(planWarnings(plan(all), cluster(all))).toMatchObject([{ code: 'ingress-route-closed' }])
+  expect(planWarnings(plan(all))).toMatchObject([{ code: 'ingress-route-closed' }])
 })
 
 test('client authentication and a protected rule that cannot be parsed close the whole host', () => {
@@ -117,16 +117,6 @@ test("a real Traefik's objects are neither served nor warned of", () => {
   expect(traefikFindings(guarded(), stored(real), '')).toEqual([])
 })
 
-test('a protected IngressRoute is refused while an earlier release runs the proxy', () => {
-  const node = (state: object) =>
-    object('Node', 'one', {}, { 'skein.local/proxy': JSON.stringify({ ports: [80], ...state }) })
-  const findings = (state: object) =>
-    traefikFindings(guarded(), stored(node(state), object('Middleware', 'a/guard', allowList)), '')
-  expect(findings({})).toMatchObject([{ severity: 'error' }])
-  expect(findings({ readsIngressRoutes: true })).toEqual([])
-  expect(planWarnings(plan([route('a/web')]), cluster([node({})]))).toMatchObject([{ code: 'ingress-proxy-outdated' }])
-})
-
 const nested = (path: string, value: unknown) =>
   path.split('.').reduceRight(
     (inner, name) => ({
@@ -162,10 +152,7 @@ test.each([...annotationCatalogue])('the annotation %s is read or named', (name,
 
 test('a cluster-wide access rule is reported where it does not apply', () => {
   const settings = { ...object('ConfigMap', 'kube-system/skein-ingress'), data: { 'block-cidrs': '192.0.2.1' } }
-  const outdated = object('Node', 'one', {}, { 'skein.local/proxy': '{"ports":[80]}' })
   expect(settingsFindings(settings, stored(), '')).toEqual([])
-  expect(settingsFindings(settings, stored(outdated), '')).toMatchObject([{ severity: 'error' }])
-  expect(planWarnings(plan([]), cluster([settings, outdated]))).toMatchObject([{ code: 'ingress-proxy-outdated' }])
   expect(traefikFindings(route('a/web'), stored(settings), '')[0]?.message).toContain('block-cidrs')
 })
 
@@ -222,5 +209,5 @@ test('a route whose planning throws is set aside, and its protected host is clos
     route('b/web', { match: 'Host(`b.test`)' }),
   ]
   expect([first(all), first(all, 'b.test')]).toEqual([503, 'b/web:80'])
-  expect(planWarnings(plan(all), cluster(all))[0]).toMatchObject({ code: 'ingress-route-set-aside' })
+  expect(planWarnings(plan(all))[0]).toMatchObject({ code: 'ingress-route-set-aside' })
 })

@@ -51,7 +51,6 @@ export interface AnnouncerOptions {
 const lookMs = 3000
 /** A proxy that the agent has not observed within this time of its start counts as not serving. */
 const proxyUnknownMs = 120_000
-/** A peer of release 0.3.0 refuses every report of an edge node's networks. */
 const reportRetryMs = 60_000
 
 type Fault = [address: string, warning: Warning]

@@ -18,7 +18,7 @@ export interface AllocationInput {
   pools: readonly Pool[]
   /** Addresses that are in use elsewhere, even if they are in a pool, with their owners. */
   reserved: ReadonlyMap<string, string>
-  /** The previous allocations. They survive a leader of an earlier release, which overwrites the status of Services. */
+  /** The previous allocations. They survive a change of the Services' status. */
   planned: readonly PlannedAddress[]
   namespaceLabels(name: string): Labels | undefined
   /** `reserved` for the pools of one site. */

@@ -84,7 +84,7 @@ export function annotationOf(
 
 type ServiceAllocation = NonNullable<IPAddressPool['spec']>['serviceAllocation']
 
-/** Reserves a pool for the namespaces that are bound to the site. MetalLB and earlier releases understand it too. */
+/** Reserves a pool for the namespaces that are bound to the site. MetalLB understands it too. */
 export const allocationToSite = (site: string): ServiceAllocation => ({
   namespaceSelectors: [{ matchLabels: { [boundSiteLabel]: site } }],
 })

@@ -45,7 +45,7 @@ export interface Bid {
 export interface Bidder {
   node: string
   hardware: string
-  /** The interface's own addresses, at most one of each family. Release 0.5.0 sends none. */
+  /** The interface's own addresses, at most one of each family. */
   nextHops?: string[]
 }
 

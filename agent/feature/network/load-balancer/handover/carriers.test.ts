@@ -93,7 +93,7 @@ test('after two moves, the first holder gets the connections that it lists', () 
   ])
 })
 
-test('a holder of release 0.5.0, or with a malformed address, gets nothing forwarded', () => {
+test('a holder without an address, or with a malformed address, gets nothing forwarded', () => {
   const carriers = new Carriers()
   carriers.heardHolder(address, { node: 'old', hardware: '020000000001' }, 0)
   carriers.heardHolder(address, { node: 'odd', hardware: '020000000002', nextHops: ['1.2.3.4; flush ruleset'] }, 0)

@@ -68,7 +68,6 @@ class ResponderProcess {
   #touchedMs = performance.now()
   #state: AgentState = 'present'
   /** The bid sockets in this network namespace when the agent went away. */
-  #bidSockets = 0
   #reported: ResponderReport | undefined
   #nextCheckMs = 0
   #nextRenewalMs = 0
@@ -144,12 +143,7 @@ class ResponderProcess {
     // A predecessor may need a moment to free the relays' ports.
     const isRetrying = Boolean(this.#relays.report?.length) && nowMs < replaceWithinMs
     if (isTouched || isRetrying || nowMs >= this.#nextRenewalMs) this.#renew(nowMs)
-    if (this.#state === 'present') return
-    // After a rollback, an agent of release 0.5.0 bids in its own thread and does not know this process.
-    const bidSockets = readFileSync('/proc/net/packet', 'latin1').split(' 88b5 ').length
-    if (before === 'present' || isTouched) this.#bidSockets = bidSockets
-    const isSpent = this.#state === 'abandoned' && !this.#responders.carriesConnections
-    this.isOver ||= isSpent || bidSockets > this.#bidSockets
+    this.isOver ||= this.#state === 'abandoned' && !this.#responders.carriesConnections
   }
 
   #renew(nowMs: number): void {

@@ -9,7 +9,7 @@ export interface PoolsInUse {
     node?: string
     /** A BGPAdvertisement covers it. */
     isRouted?: true
-    /** `serving`, `down`, `idle` or `unknown`, followed by a colon and the reason. Release 0.5.0 lacks it. */
+    /** `serving`, `down`, `idle` or `unknown`, followed by a colon and the reason. */
     state?: string
   }[]
 }

@@ -1,6 +1,6 @@
 import { systemClock } from '../../../../../mesh/clock/clock.ts'
 import { ClusterClock } from '../../../../../mesh/clock/cluster-clock.ts'
-import { keyManagementLevel } from '../../../../../mesh/log/codec/feature-level.ts'
+import { previousFeatureLevel } from '../../../../../mesh/log/codec/feature-level.ts'
 import { LeadershipFeed } from '../../../../../mesh/node/leadership-feed.ts'
 import { NodeMesh } from '../../../../../mesh/node/node-mesh.ts'
 import { openTransports, type Transports } from '../../../../../mesh/node/transports.ts'
@@ -66,7 +66,7 @@ export class EdgeMesh extends NodeMesh {
   }
 
   get featureLevel(): number {
-    return this.uplink.featureLevel ?? keyManagementLevel
+    return this.uplink.featureLevel ?? previousFeatureLevel
   }
 
   override live(): void {

@@ -59,7 +59,7 @@ export function planUplink({ self, candidates, current, round, needsRelay }: Sit
     const inTurn = rest.slice(0, triedInTurn).map((_, at) => rest[(round * triedInTurn + at) % rest.length]!)
     wanted.push(...ranked.slice(0, firstTried), ...inTurn)
   }
-  // Relays cannot dial this node, and a relay of an earlier release takes it for unreachable after trying.
+  // Relays cannot dial this node, so it keeps links to them open.
   if (needsRelay) wanted.push(...candidates.filter(({ listens }) => listens).slice(0, maxRelays))
   return { uplink: chosen?.key, standing: new Set(wanted.map(({ key }) => key)) }
 }

@@ -12,7 +12,7 @@ export const purposes = {
   apiTls: 'api-tls',
   /** A client's TLS connection to the edge node's kubelet port. */
   kubeletTls: 'kubelet-tls',
-  /** No node serves this. Its refusal is a sign of life that every release gives. */
+  /** No node serves this. Its refusal is a sign of life. */
   probe: 'edge-probe',
 }
 
