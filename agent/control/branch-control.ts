@@ -62,7 +62,6 @@ export function startBranchControl(options: BranchControlOptions): Control {
     branch: { site },
     siteLogs: options.siteLogs,
     heard: () => new Map(),
-    readyForCustomObjects: async () => undefined,
   }
   const stopping = new AbortController()
   const running: Runnable[] = []

@@ -1,11 +1,11 @@
 import type { Client } from '../../api/client/client.ts'
 import { EventRecorder } from '../../api/client/event/event-recorder.ts'
+import type { LivenessRecorder } from '../../api/object/node-lease.ts'
 import { namespaces } from '../../api/schema/generated/resources.ts'
 import type { Clock } from '../../mesh/clock/clock.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import { controllerDefinitions } from './controller/controllers.ts'
 import { GarbageCollector } from './controller/garbage-collector/collector.ts'
-import type { Liveness } from './controller/node/lease-renewal.ts'
 import { QuotaUsage } from './controller/quota/quota-usage.ts'
 import type { ClusterAuthority } from './controller-runtime/cluster-authority.ts'
 import type { ControlContext, ControllerFactory, Runnable } from './controller-runtime/context.ts'
@@ -26,11 +26,8 @@ export interface ControlOptions {
   /** When each node's worker was last heard of over the mesh, by its name (`clock.monotonicMs()`). Absent: Leases tell. */
   heard?: ControlContext['heard']
   hasFailedProbe?: ControlContext['hasFailedProbe']
-  /** Absent: each Node Lease is renewed by a write of its own. */
-  liveness?: Liveness
-  /** See ControlContext. Absent: there is no other build. */
-  readyForCustomObjects?: ControlContext['readyForCustomObjects']
-  allowsCustomObjects?: ControlContext['allowsCustomObjects']
+  /** Absent: the leader renews no Node Leases. */
+  liveness?: LivenessRecorder
   siteLogs?: ControlContext['siteLogs']
   omitsNodeLoadBalancer?: boolean
   omitsHelmController?: boolean
@@ -80,14 +77,13 @@ interface RunningLoops {
 
 async function startLoops(options: ControlOptions, log: Logger, signal: AbortSignal): Promise<RunningLoops> {
   const { clock, clusterCaPem, authority, random = Math.random, heard = () => new Map() } = options
-  const { readyForCustomObjects = async () => undefined, autoscalerSyncMs, liveness } = options
+  const { autoscalerSyncMs, liveness } = options
   const client = options.client.fenced(options.term)
   await catchUp(client, log, signal)
   const informers = new Informers(client.as('system:kube-controller-manager'), log, random)
   const events = new EventRecorder(client.as('system:kube-controller-manager'), clock, log)
-  const context: ControlContext = { client, informers, events, clock, log, random, heard, readyForCustomObjects }
+  const context: ControlContext = { client, informers, events, clock, log, random, heard }
   context.hasFailedProbe = options.hasFailedProbe
-  context.allowsCustomObjects = options.allowsCustomObjects
   context.siteLogs = options.siteLogs
   context.providedCredentials = options.providedCredentials
   context.checkCredential = options.checkCredential

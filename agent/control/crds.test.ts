@@ -4,7 +4,6 @@ import { configmaps, customresourcedefinitions, leases, namespaces } from '../..
 import type { CustomResourceDefinition } from '../../api/schema/generated/types/apiextensions-v1.ts'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { silentLogger } from '../../mesh/logger/logger.ts'
-import { messageOf } from '../../test/lab/failure.ts'
 import type { ApiObject } from './object/meta.ts'
 import type { ResourceRef } from './object/types.ts'
 import { SimulatedCluster } from './test/cluster.ts'
@@ -215,28 +214,4 @@ test('what named an owner before its kind was served is kept, and collected like
   await cluster.changeLeader()
   await Bun.sleep(300)
   expect(await names()).toContain('restored')
-})
-
-test('a definition waits while nodes of an earlier release take part, says so, and is established by itself', async () => {
-  let waitsFor: string | undefined = 'upgrade server-2'
-  cluster = await SimulatedCluster.start({ nodes: 0, readyForCustomObjects: async () => waitsFor })
-  const { client } = cluster
-  const definitions = client.resource(customresourcedefinitions)
-  await definitions.create(definition('widgets', 'Widget', 'wd'))
-  await cluster.until('it is judged', async () => (await conditionsOf('widgets')).Established !== undefined)
-  expect(await conditionsOf('widgets')).toEqual({ Established: 'False UpgradeNeeded' })
-  expect(await messageOf(client.resource(widgets, 'default').list())).toContain('not found')
-  waitsFor = undefined
-  await cluster.until(
-    'it is served',
-    async () => (await conditionsOf('widgets')).Established?.startsWith('True') === true,
-  )
-  expect((await client.resource(widgets, 'default').list()).items).toEqual([])
-  // Who was established stays so: an early build did that whoever took part.
-  waitsFor = 'upgrade server-3'
-  await cluster.changeLeader()
-  await definitions.create(definition('gadgets', 'Gadget', 'gd'))
-  await cluster.until('the next is judged', async () => (await conditionsOf('gadgets')).Established !== undefined)
-  expect(await conditionsOf('gadgets')).toEqual({ Established: 'False UpgradeNeeded' })
-  expect((await conditionsOf('widgets')).Established).toBe('True InitialNamesAccepted')
 })

@@ -64,25 +64,6 @@ test('a definition serves its objects', async () => {
 
 const merge = 'application/merge-patch+json'
 
-test('who asks for a kind that waits for nodes to be upgraded is told so', async () => {
-  const names = { plural: 'waits', singular: 'wait', kind: 'Wait', listKind: 'WaitList' }
-  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
-  const name = `waits.${group}`
-  await send('POST', definitions, { metadata: { name }, spec: { group, scope: 'Cluster', names, versions } })
-  const ask = () => send('GET', `/apis/${group}/v1/waits`)
-  expect((await ask()).body).toMatchObject({
-    code: 404,
-    message: expect.stringContaining('the leader runs an earlier release'),
-  })
-  const waits = { type: 'Established', status: 'False', reason: 'UpgradeNeeded', message: 'upgrade server-2' }
-  await send('PATCH', `${definitions}/${name}/status`, { status: { conditions: [waits] } }, merge)
-  expect((await ask()).body).toMatchObject({ code: 404, message: `${name} are not served yet: upgrade server-2` })
-  const refused = { ...waits, reason: 'NotAccepted' }
-  await send('PATCH', `${definitions}/${name}/status`, { status: { conditions: [refused] } }, merge)
-  expect((await t.fetch(`/apis/${group}/v1/waits`)).status).toBe(404)
-  await send('DELETE', `${definitions}/${name}`)
-})
-
 test('versions show the same object, each with its own defaults and fields', async () => {
   const schemaWith = (properties: object) => ({
     openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },

@@ -17,10 +17,6 @@ export class LivenessWriter implements LivenessRecorder {
     this.#term = term
   }
 
-  get hasRecord(): boolean {
-    return this.#registry.cache.leases.recordRevision > 0
-  }
-
   get isRequested(): boolean {
     return this.#registry.cache.leases.record?.requested !== undefined
   }
@@ -33,25 +29,14 @@ export class LivenessWriter implements LivenessRecorder {
     return this.#registry.cache.leases.record?.remaining === 0 && !this.isRequested && this.#isIdle(alive)
   }
 
-  renew(alive: ReadonlySet<string>, timeMs: number, { mayPause = false } = {}): Promise<void> {
+  renew(alive: ReadonlySet<string>, timeMs: number): Promise<void> {
     return this.#commit(() => {
       const { leases } = this.#registry.cache
       const names = leases.names.filter((name) => !alive.has(name))
       const silent = new Map(names.map((name) => [name, leases.renewalOf(name)]))
-      const value = encodeLiveness({ timeMs, silent, remaining: mayPause ? this.#nextRemaining(alive) : undefined })
+      const value = encodeLiveness({ timeMs, silent, remaining: this.#nextRemaining(alive) })
       this.#idleRevision = this.#registry.store.revision + 1
       return { preconditions: [], changes: [{ key: livenessKey, value }] }
-    })
-  }
-
-  storeLeases(): Promise<void> {
-    return this.#commit(() => {
-      const { leases } = this.#registry.cache
-      const { unstored } = leases
-      return {
-        preconditions: unstored.flatMap(({ key }) => leases.preconditionsOf(key) ?? []),
-        changes: [...unstored.map(({ key, value }) => ({ key, value })), { key: livenessKey, value: null }],
-      }
     })
   }
 

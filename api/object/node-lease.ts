@@ -15,16 +15,12 @@ export const maxPauseMs = maxSkippedRenewals * renewalIntervalMs
 
 /** Writes the liveness record, from which the API derives Node Leases. */
 export interface LivenessRecorder {
-  /** Whether the store has a liveness record. */
-  readonly hasRecord: boolean
   /** Whether a node waits for a renewal on behalf of a client. */
   readonly isRequested: boolean
   /** Whether renewals are paused, and the last one included this node. */
   isPausedFor(name: string): boolean
   /** Whether renewals are paused, the same nodes are alive, and nothing was written since the last renewal. */
   maySkip(alive: ReadonlySet<string>): boolean
-  /** Renews the Leases of these nodes with one write. With `mayPause`, the record counts down to a pause. */
-  renew(alive: ReadonlySet<string>, timeMs: number, options?: { mayPause?: boolean }): Promise<void>
-  /** Stores the Leases as clients see them and deletes the record, so that earlier releases serve the same Leases. */
-  storeLeases(): Promise<void>
+  /** Renews the Leases of these nodes with one write. The record counts down to a pause. */
+  renew(alive: ReadonlySet<string>, timeMs: number): Promise<void>
 }

@@ -5,7 +5,6 @@ import { notAllowed, privilegedGroup } from '../auth/authorizer.ts'
 import { outdated } from '../auth/certificate-user.ts'
 import { impersonated } from '../auth/impersonation.ts'
 import { isRevocable } from '../auth/revocations.ts'
-import { notServedYet } from '../custom/not-served.ts'
 import { badRequest, methodNotAllowed, statusOf } from '../object/status.ts'
 import { tenantOf, type UserInfo } from '../object/user.ts'
 import { toApiError } from '../resource/store-error.ts'
@@ -323,9 +322,7 @@ export class Handler {
   }
 
   /** Upstream: the router of a served group answers with a Status, Go's mux for all others. */
-  #unknownResource({ group, resource }: RequestInfo): Response {
-    const why = notServedYet(this.serving.api.registry, group, resource)
-    if (why) throw why
+  #unknownResource({ group }: RequestInfo): Response {
     if (this.#isGroupServed(group)) throw noRoute()
     return notFoundPath()
   }

@@ -63,7 +63,7 @@ test('a derived Lease is served as a table and as protobuf, and can be replaced'
 async function pause(timeMs: number): Promise<LivenessWriter> {
   const writer = new LivenessWriter(t.api.registry, 1)
   const alive = new Set(names)
-  while (!writer.maySkip(alive)) await writer.renew(alive, timeMs, { mayPause: true })
+  while (!writer.maySkip(alive)) await writer.renew(alive, timeMs)
   return writer
 }
 

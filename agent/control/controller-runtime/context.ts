@@ -22,17 +22,11 @@ export interface ControlContext {
   heard: () => HeardNodes
   /** Whether this edge node has just failed a full peer's probe, and no other peer hears it. */
   hasFailedProbe?: (node: string) => boolean
-  /**
-   * Ensures that no node runs a release that would damage custom resources. Otherwise returns a message with the nodes
-   * and the remedy.
-   */
-  readyForCustomObjects: () => Promise<string | undefined>
+  readyForCustomObjects?: unknown
   /** Present on the branch of a cut-off site, where only the Deployments of autonomous namespaces are managed. */
   branch?: { site: string }
   /** Absent: no site has a log. */
   siteLogs?: SiteLogs
-  /** Whether a CRD can be created without raising the feature level. Absent: it can. */
-  allowsCustomObjects?: () => boolean
   /** Without address pools, LoadBalancer Services that have no class are left to another controller. */
   omitsNodeLoadBalancer?: boolean
   /** HelmCharts are left to another controller. */

@@ -1,18 +1,17 @@
 import type { Client } from '../../../api/client/client.ts'
 import { objectWhen } from '../../../api/client/object-when.ts'
 import { ignoreNotFound, isReason } from '../../../api/object/api-error.ts'
-import { isAutonomous } from '../../../api/object/site.ts'
-import { customresourcedefinitions, namespaces } from '../../../api/schema/generated/resources.ts'
+import { customresourcedefinitions } from '../../../api/schema/generated/resources.ts'
 import type { CustomResourceDefinition } from '../../../api/schema/generated/types/apiextensions-v1.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
 import type { DeclaredCrds } from '../../framework/state/declaration.ts'
 import { nameOf } from '../object/meta.ts'
 import { crdNameOf, isBuiltIn, isEstablished, revisionAnnotation } from './built-in-crd.ts'
 import type { ControllerFactory } from './context.ts'
-import { Controller, watch, watchMetadata } from './controller.ts'
+import { Controller, watchMetadata } from './controller.ts'
 
 const fieldManager = 'crd-installer'
-/** These created CRDs without a revision in release 0.3.0. */
+/** Under these names, an earlier release created CRDs without a revision. */
 const earlierManagers = ['skein-addresses', 'bgp', 'volume-sources']
 
 /**
@@ -62,10 +61,7 @@ export async function installCrds(client: Client, declared: DeclaredCrds): Promi
   return created
 }
 
-/**
- * Keeps the CRDs up to date, and creates those of every cluster, also after they were deleted. A CRD raises the feature level, so a
- * cluster below that level gets them only once it has another CRD or an autonomous namespace.
- */
+/** Keeps the CRDs up to date, and creates those of every cluster, also after they were deleted. */
 export function crdInstaller(all: readonly DeclaredCrds[]): ControllerFactory {
   const byName = new Map(all.flatMap((declared) => declared.resources.map((ref) => [crdNameOf(ref), declared])))
   const names = [...byName.keys()]
@@ -78,13 +74,11 @@ export function crdInstaller(all: readonly DeclaredCrds[]): ControllerFactory {
         watchMetadata(customresourcedefinitions, (crd) =>
           names.filter((name) => name === nameOf(crd) || !context.informers.of(customresourcedefinitions).get(name)),
         ),
-        watch(namespaces, (namespace) => (isAutonomous(namespace) ? names : [])),
       ],
       async reconcile(name) {
-        const { client, informers, allowsCustomObjects = () => true } = context
+        const { client, informers } = context
         const declared = byName.get(name)!
-        const mayCreate =
-          !declared.installedBy && (allowsCustomObjects() || informers.of(namespaces).list().some(isAutonomous))
+        const mayCreate = !declared.installedBy
         if (mayCreate || informers.of(customresourcedefinitions).get(name))
           await writeCrds(client.as(`system:skein:${fieldManager}`), declared, mayCreate)
         return undefined

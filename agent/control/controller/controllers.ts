@@ -1,3 +1,4 @@
+import type { LivenessRecorder } from '../../../api/object/node-lease.ts'
 import type { ClusterAuthority } from '../controller-runtime/cluster-authority.ts'
 import type { ControlContext } from '../controller-runtime/context.ts'
 import type { ControllerDefinition } from '../controller-runtime/controller.ts'
@@ -26,7 +27,7 @@ import { ttlAfterFinishedController } from './job/ttl.ts'
 import { namespaceController } from './namespace/controller.ts'
 import { nodeLifecycleController } from './node/controller.ts'
 import { givenUpPodsController } from './node/given-up-pods.ts'
-import { type LeaderRenewal, type Liveness, leaseRenewalController } from './node/lease-renewal.ts'
+import { type LeaderRenewal, leaseRenewalController } from './node/lease-renewal.ts'
 import { taintEvictionController } from './node/taint-eviction.ts'
 import { podGcController } from './pod-gc.ts'
 import { policyStatusController } from './policy-status.ts'
@@ -51,7 +52,7 @@ export interface ControllerSettings {
   /** See ControlOptions. */
   autoscalerSyncMs?: number
   /** See ControlOptions. */
-  liveness?: Liveness
+  liveness?: LivenessRecorder
 }
 
 /** All of the leader's controllers that are declared as a ControllerDefinition. */
@@ -72,7 +73,7 @@ export function controllerDefinitions(context: ControlContext, settings: Control
     rootCaController(context, settings.clusterCaPem),
     podGcController(context),
     nodeLifecycleController(context, renewal),
-    leaseRenewalController(context, renewal, settings.liveness),
+    ...(settings.liveness ? [leaseRenewalController(context, renewal, settings.liveness)] : []),
     taintEvictionController(context),
     givenUpPodsController(context),
     podDeviceClaimsController(context),

@@ -42,7 +42,6 @@ beforeEach(async () => {
     log: silentLogger,
     random: Math.random,
     heard: () => new Map(),
-    readyForCustomObjects: async () => undefined,
   }
 })
 

@@ -20,12 +20,6 @@ export interface SimulationOptions {
   clock?: Clock
   /** See ControlOptions. */
   heard?: () => ReadonlyMap<string, number>
-  /** Whether all members derive Node Leases. Absent: they do not. */
-  isQuiet?: () => boolean
-  /** Whether the renewal of Node Leases pauses while the cluster is idle. */
-  mayPause?: () => boolean
-  /** See ControlContext. */
-  readyForCustomObjects?: () => Promise<string | undefined>
   /** See ControlOptions. */
   authority?: (api: LocalApi) => ClusterAuthority
   autoscalerSyncMs?: number
@@ -97,7 +91,7 @@ export class SimulatedCluster {
   }
 
   #startControl(): Control {
-    const { clock = systemClock, log = silentLogger, random, heard, readyForCustomObjects, authority } = this.#options
+    const { clock = systemClock, log = silentLogger, random, heard, authority } = this.#options
     const client = this.api.client('system:control')
     return startControl({
       featureControllers: this.#options.featureControllers ?? featureControllers,
@@ -107,12 +101,7 @@ export class SimulatedCluster {
       log,
       random,
       heard,
-      liveness: {
-        writer: new LivenessWriter(this.api.registry, this.#term),
-        isSupported: () => this.#options.isQuiet?.() ?? false,
-        mayPause: () => this.#options.mayPause?.() ?? false,
-      },
-      readyForCustomObjects,
+      liveness: heard && new LivenessWriter(this.api.registry, this.#term),
       clusterCaPem: 'PEM',
       siteLogs: this.#options.siteLogs,
       authority: authority?.(this.api),

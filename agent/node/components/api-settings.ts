@@ -1,7 +1,6 @@
-import { customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import { timeZoneCheck } from '../../control/controller/cronjob/time-zone-check.ts'
 import { SettingsSchema } from '../../framework/settings.ts'
-import { type Declaration, levelUse } from '../../framework/state/declaration.ts'
+import type { Declaration } from '../../framework/state/declaration.ts'
 import { configMapSettings } from '../../framework/state/objects.ts'
 
 /** The API server parses and validates these values itself, so only unknown keys are reported here. */
@@ -9,10 +8,7 @@ function knownKeys(...keys: string[]): SettingsSchema {
   return new SettingsSchema({ keys: Object.fromEntries(keys.map((key) => [key, { parse: () => undefined }])) })
 }
 
-export const customResourcesUse = levelUse(customObjectsLevel, 'serving custom resources')
-
 export const state = (): Declaration[] => [
-  customResourcesUse,
   configMapSettings('admission-configuration', knownKeys('PodSecurity', 'ResourceQuota'), {
     about: 'Configures admission plugins. See [namespace restrictions](security.md#restrict-a-namespace).',
     keys: {

@@ -4,14 +4,11 @@ import { LivenessWriter } from '../../../api/local/liveness-writer.ts'
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { systemClock } from '../../../mesh/clock/clock.ts'
 import type { LiveKeyring } from '../../../mesh/identity/keys/live-keyring.ts'
-import type { Membership } from '../../../mesh/identity/membership.ts'
-import { compactStorageLevel, customObjectsLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../mesh/node/index.ts'
 import type { ClusterAddresses } from '../../cluster/assignment/cluster-addresses.ts'
 import { bootstrapCluster } from '../../cluster/bootstrap.ts'
 import type { CoreOptions } from '../../cluster/component-options.ts'
-import type { LevelGate } from '../../cluster/level-gate.ts'
 import type { NodePodStreams } from '../../cluster/pod-stream/node-pod-streams.ts'
 import { clusterAuthority, clusterCaBundle } from '../../cluster/signer.ts'
 import { startControl } from '../../control/control.ts'
@@ -28,7 +25,6 @@ import type { SiteLogs } from '../../framework/state/site-logs.ts'
 import type { ClusterRanges } from '../../network/address/cluster-ranges.ts'
 import { defaultProviderDirectory } from '../../worker/runtime/flags.ts'
 import { FeatureControllers } from '../repair/feature-controllers.ts'
-import { customResourcesUse } from './api-settings.ts'
 
 interface Needs {
   options: CoreOptions
@@ -37,7 +33,6 @@ interface Needs {
   ranges: ClusterRanges
   mesh: Mesh
   declared: DeclaredState
-  cluster: { levels: LevelGate; membership: Membership }
   localApi: LocalApi
   userCertificates: UserCertificates
   revocations: Revocations
@@ -82,13 +77,7 @@ export async function start(node: Needs): Promise<Started> {
         authority,
         heard: () => heardNodes(mesh),
         hasFailedProbe: (name) => mesh.failedEdges().some((key) => mesh.nameOf(key) === name),
-        liveness: {
-          writer: new LivenessWriter(localApi.registry, term),
-          isSupported: () => node.cluster.membership.isQuiet,
-          mayPause: () => consensus.status.featureLevel >= compactStorageLevel,
-        },
-        readyForCustomObjects: () => node.cluster.levels.tryRaise(customResourcesUse),
-        allowsCustomObjects: () => consensus.status.featureLevel >= customObjectsLevel,
+        liveness: new LivenessWriter(localApi.registry, term),
         featureControllers,
         siteLogs: node.siteLogs,
         checkCredential: credentialCheck(node.revocations, localApi.registry.view()),

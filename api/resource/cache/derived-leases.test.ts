@@ -64,7 +64,7 @@ function watched({ registry }: LocalApi, after: number, selection: Partial<Selec
 test('the record renews annotated Leases, and a silent node keeps its last renewal', async () => {
   const created = store.revision
   const first = await renew(30)
-  expect((await store.get(livenessKey))!.value.length).toBeLessThan(20)
+  expect((await store.get(livenessKey))!.value.length).toBeLessThan(40)
   await renew(60, ['a', 'c'])
   const third = await renew(90, ['a', 'c'])
   const shown = (await listed(api)).map(({ metadata, spec }) => [spec.renewTime, Number(metadata.resourceVersion)])
@@ -129,13 +129,4 @@ test('a stored renewTime that is later than the record stays', async () => {
   await client().patch('a', { spec: { renewTime: at(31) } }, { type: 'merge' })
   await renew(30)
   expect((await client().get('a')).spec?.renewTime).toBe(at(31))
-})
-
-test('before the record is deleted, the Leases are stored as they were served', async () => {
-  await renew(30)
-  await renew(60, ['a'])
-  await new LivenessWriter(api.registry, 1).storeLeases()
-  expect(await store.get(livenessKey)).toBeUndefined()
-  const times = (await listed(await startNode())).map(({ spec }) => spec.renewTime)
-  expect(times).toEqual([at(60), at(30), at(30), at(1)])
 })

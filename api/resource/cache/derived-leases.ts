@@ -69,11 +69,6 @@ export class DerivedLeases {
     return this.#leases.get(entry.key)?.served ?? entry
   }
 
-  /** The Leases that clients see in a later version than the stored one. */
-  get unstored(): KeyedVersion[] {
-    return [...this.#leases].flatMap(([key, { stored, served }]) => (served === stored ? [] : { key, ...served }))
-  }
-
   /** The newest renewal of this node's Lease by a record. */
   renewalOf(name: string): Renewal {
     const { timeMs = 0, revision = 0 } = this.#record?.silent.get(name) ?? this.#record ?? {}

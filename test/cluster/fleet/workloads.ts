@@ -34,11 +34,7 @@ export async function startControllers(
     clusterCaPem: 'PEM',
     featureControllers: [],
     heard: () => heardNodes({ consensus, roster: membership, edgesAlive: () => new Map() }),
-    liveness: {
-      writer: new LivenessWriter(api.registry, term),
-      isSupported: () => membership.isQuiet,
-      mayPause: () => true,
-    },
+    liveness: new LivenessWriter(api.registry, term),
   })
   await control.ready()
   return control

@@ -8,15 +8,13 @@ import type { Writer } from '../../controller-runtime/writer.ts'
 import { isEquivalent } from '../../object/equal.ts'
 import { type ApiObject, hasFinalizer, isDeleting, nameOf, withoutFinalizer } from '../../object/meta.ts'
 import { customResource } from '../../object/resources.ts'
-import { crdStatus, isTrue, waitingStatus, withCondition } from './status.ts'
+import { crdStatus, withCondition } from './status.ts'
 
 const cleanup = 'customresourcecleanup.apiextensions.k8s.io'
 /** Deletions under way at once. */
 const concurrency = 16
 const firstWaitMs = 50
 const maxWaitMs = 5000
-/** The retry interval until every node is upgraded. */
-const askAgainMs = 2000
 
 /**
  * Accepts the names of CRDs, marks them Established, and deletes their custom resources before the CRD itself.
@@ -60,17 +58,11 @@ export function customResourceDefinitionController(context: ControlContext): Con
         else await tell(definition, writer, context.clock.nowMs())
         return isEmpty ? undefined : waitMs
       }
-      // Also for an established CRD: an early release established CRDs without checking the other nodes.
-      const why = await context.readyForCustomObjects()
-      const nowMs = context.clock.nowMs()
-      const status =
-        why === undefined || isTrue(definition, 'Established')
-          ? crdStatus(definition, context.informers.crdOutlines(), nowMs)
-          : waitingStatus(definition, why, nowMs)
+      const status = crdStatus(definition, context.informers.crdOutlines(), context.clock.nowMs())
       if (!isEquivalent(status, definition.status)) {
         await writer.updateStatus(customresourcedefinitions, { ...definition, status })
       }
-      return why === undefined ? undefined : askAgainMs
+      return undefined
     },
   }
 }

@@ -1,4 +1,3 @@
-import { upgradeNeeded } from '../../../../api/schema/established.ts'
 import type {
   CustomResourceDefinition,
   CustomResourceDefinitionCondition,
@@ -24,19 +23,6 @@ export function withCondition(
 }
 
 const noNames = { plural: '', kind: '' }
-
-/** The status of a CRD that is not served yet for a reason other than its names or validity. */
-export function waitingStatus(
-  { status }: CustomResourceDefinition,
-  message: string,
-  nowMs: number,
-): CustomResourceDefinitionStatus {
-  return withCondition(
-    { acceptedNames: noNames, ...status },
-    { type: 'Established', status: 'False', reason: upgradeNeeded, message },
-    nowMs,
-  )
-}
 
 /**
  * A CRD's accepted names and conditions.
@@ -94,7 +80,9 @@ function faultOf(definition: CustomResourceDefinition, isUnchecked: boolean): st
  * versions recorded.
  */
 function mayBeWrong({ status }: CustomResourceDefinition): boolean {
-  const wasJudged = ({ reason = '' }: CustomResourceDefinitionCondition) => ['Invalid', upgradeNeeded].includes(reason)
+  // An earlier release may have stored the reason UpgradeNeeded.
+  const wasJudged = ({ reason = '' }: CustomResourceDefinitionCondition) =>
+    ['Invalid', 'UpgradeNeeded'].includes(reason)
   return !status?.storedVersions?.length || status.conditions?.some(wasJudged) === true
 }
 

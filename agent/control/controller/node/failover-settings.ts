@@ -36,7 +36,7 @@ export interface FailoverSettings {
   loneNodeTolerationMs: number
 }
 
-/** An invalid value, which a node of an earlier release may have admitted, counts as the default. */
+/** An invalid value, which an earlier release may have stored, counts as the default. */
 export function failoverSettings(configMap: ConfigMap | undefined): FailoverSettings {
   const { enabled = false, loneNodeToleration } = failoverSchema.inspect(configMap?.data).values
   return { isEnabled: enabled, loneNodeTolerationMs: loneNodeToleration ?? defaultTolerationSeconds * 1000 }

@@ -22,7 +22,7 @@ beforeEach(async () => {
   }
   hear()
   pulse = setInterval(hear, 15_000)
-  cluster = await SimulatedCluster.start({ clock: time, heard: () => heard, isQuiet: () => true, mayPause: () => true })
+  cluster = await SimulatedCluster.start({ clock: time, heard: () => heard })
   // These workers write nothing themselves.
   for (const name of names) cluster.workers.dead.add(name)
   await cluster.client.resource(namespaces).create({ metadata: { name: nodeLeaseNamespace } })

@@ -1,13 +1,12 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { nodeLeaseNamespace } from '../../../../api/object/node-lease.ts'
-import { leases, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
+import { configmaps, leases, namespaces, nodes } from '../../../../api/schema/generated/resources.ts'
 import { SimulatedCluster } from '../../test/cluster.ts'
 import { VirtualTime } from '../../test/virtual-time.ts'
 
 const names = ['node-0', 'node-1', 'node-2']
 let time: VirtualTime
 let cluster: SimulatedCluster
-let isQuiet: boolean
 /** When the leader last heard each node over the mesh. */
 const heard = new Map<string, number>()
 const silent = new Set<string>()
@@ -16,16 +15,19 @@ let pulse: ReturnType<typeof setInterval>
 beforeEach(async () => {
   heard.clear()
   silent.clear()
-  isQuiet = true
   time = new VirtualTime(1)
-  cluster = await SimulatedCluster.start({ clock: time, heard: () => heard, isQuiet: () => isQuiet })
+  cluster = await SimulatedCluster.start({ clock: time, heard: () => heard })
   // These workers write nothing themselves.
   for (const name of names) cluster.workers.dead.add(name)
   const hear = () => {
     for (const name of names) if (!silent.has(name)) heard.set(name, time.monotonicMs())
   }
   hear()
-  pulse = setInterval(hear, 15_000)
+  pulse = setInterval(() => {
+    hear()
+    // A busy cluster never pauses its renewals.
+    void cluster.client.resource(configmaps, nodeLeaseNamespace).create({ metadata: { generateName: 'busy-' } })
+  }, 15_000)
   await cluster.client.resource(namespaces).create({ metadata: { name: nodeLeaseNamespace } })
   for (const name of names) {
     const metadata = { name, annotations: { 'skein.local/renewed-by-leader': 'true' } }
@@ -51,24 +53,19 @@ const isReady = async (name: string) => {
   return status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
 }
 
-test.each([
-  [true, 1],
-  [false, 3],
-])('all Leases are renewed at each 30 s mark (quiet: %p, writes: %i)', async (quiet, writes) => {
-  isQuiet = quiet
+test('all Leases are renewed by one write at each 30 s mark', async () => {
   await sleep(30_000)
   for (let round = 0; round < 5; round++) {
     const { revision } = cluster.store
     await sleep(30_000)
     const markMs = time.nowMs() - (time.nowMs() % 30_000)
     for (const name of names) expect(Math.abs((await renewedAt(name)) - markMs)).toBeLessThan(100)
-    expect(cluster.store.revision - revision).toBe(writes)
+    expect(cluster.store.revision - revision, 'two ConfigMaps and the record').toBe(3)
   }
   expect(await isReady('node-0')).toBe(true)
 })
 
-test.each([true, false])('a silent node is not ready 50 s after it was last heard (quiet: %p)', async (quiet) => {
-  isQuiet = quiet
+test('a silent node is not ready 50 s after it was last heard', async () => {
   silent.add('node-1')
   while (await isReady('node-1')) await sleep(500)
   expect(time.monotonicMs() - heard.get('node-1')!).toBeWithin(50_000, 51_000)
@@ -92,20 +89,4 @@ test('a new leader renews the Leases of nodes that it has not heard yet, and mar
   while (await isReady('node-1')) await sleep(500)
   expect(time.monotonicMs() - sinceMs).toBeWithin(50_000, 51_000)
   expect(await isReady('node-0')).toBe(true)
-})
-
-test('renewTime never goes back when an earlier release joins and leaves', async () => {
-  silent.add('node-2')
-  let before = await Promise.all(names.map(renewedAt))
-  for (const quiet of [true, false, true]) {
-    isQuiet = quiet
-    for (let step = 0; step < 14; step++) {
-      await sleep(5000)
-      const after = await Promise.all(names.map(renewedAt))
-      for (const [at, ms] of after.entries()) expect(ms).toBeGreaterThanOrEqual(before[at]!)
-      before = after
-    }
-    expect((await cluster.store.get('registry/liveness')) !== undefined).toBe(quiet)
-    expect(time.nowMs() - before[0]!).toBeLessThan(31_000)
-  }
 })
