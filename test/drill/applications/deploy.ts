@@ -18,8 +18,6 @@ export async function deploy(world: World): Promise<void> {
   if (bound) await bindNamespace(world, bound)
   if (bound) await addReceiver(world)
   const random = new Random(world.setup.seed)
-  // Release 0.3.0 cannot back up an edge node, which also serves only Ingresses that name their class.
-  const isOld = await world.runsRelease03()
   const ledger = (
     name: string,
     engine: Engine,
@@ -28,7 +26,7 @@ export async function deploy(world: World): Promise<void> {
     machine = random.pick(bound?.servers ?? peers),
   ) => {
     ledgers.push(new Ledger(name, `shop/${name}`, owner, className === undefined))
-    return ledgerObjects(name, engine, className, machine, isOld ? 'skein' : undefined)
+    return ledgerObjects(name, engine, className, machine)
   }
   const replicated = storageClass('replicated', {
     mode: 'copied',
@@ -45,11 +43,11 @@ export async function deploy(world: World): Promise<void> {
     { ...replicated, allowVolumeExpansion: true },
     ...ledger('local', 'file', 'local-path'),
     ...ledger(replicatedName, 'file', bound ? undefined : 'replicated'),
-    ...connectionObjects(replicatedName, isOld ? 'skein' : undefined),
+    ...connectionObjects(replicatedName),
   ]
   if (bound) objects.push(tickingCronJob(outside), siteStack(world, bound))
   const edge = present.find(({ role }) => role === 'edge')
-  if (edge && !isOld) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
+  if (edge) objects.push(...ledger('till', 'file', 'local-path', 'kubectl', edge))
   if (world.has('postgres'))
     objects.push(...ledger('pg-local', 'postgres', 'local-path'), ...ledger('pg-copied', 'postgres', 'replicated'))
   if (world.has('helm'))
@@ -69,7 +67,7 @@ export async function deploy(world: World): Promise<void> {
   if (bound?.binding.hasRealHosts) world.tasks.set('mirror both PVCs that name no class', [() => bound.isMirrored()])
   world.tasks.set('make the first backup', [
     async () => ledgers.every(({ writes }) => writes.length > 0),
-    ...random.sample(['schedule --volumes', 'take'], 2).map((words) => () => admin.succeeds(`skein snapshot ${words}`)),
+    ...random.sample(['schedule --volumes', 'take'], 2).map((words) => () => admin.succeeds(`skein backup ${words}`)),
     () => backUp(world),
   ])
 }

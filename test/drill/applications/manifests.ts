@@ -74,7 +74,6 @@ export function ledgerObjects(
   engine: Engine,
   storageClassName: string | undefined,
   machine: Machine,
-  ingressClassName?: string,
 ): object[] {
   const [metadata, labels, isEdge] = [{ name }, { app: name }, machine.role === 'edge']
   const programs = engine === 'postgres' ? ['usr', 'lib', 'lib64'].filter((name) => existsSync(`/${name}`)) : []
@@ -108,20 +107,20 @@ export function ledgerObjects(
       apiVersion: 'networking.k8s.io/v1',
       kind: 'Ingress',
       metadata,
-      spec: { ingressClassName, rules: [{ host: `${name}.test`, http: { paths } }] },
+      spec: { rules: [{ host: `${name}.test`, http: { paths } }] },
     },
   ]
 }
 
 /** A NodePort Service and an Ingress for the WebSockets of this ledger's pod. */
-export function connectionObjects(ledger: string, ingressClassName?: string): object[] {
+export function connectionObjects(ledger: string): object[] {
   const metadata = { name: 'connections' }
   const ports = [{ port: connectionsPort, nodePort: connectionsNodePort }]
   const backend = { service: { ...metadata, port: { number: connectionsPort } } }
   const rules = [{ host: connectionsHost, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
   return [
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { type: 'NodePort', selector: { app: ledger }, ports } },
-    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { ingressClassName, rules } },
+    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { rules } },
   ]
 }
 

@@ -89,8 +89,7 @@ export class OutageWatch {
     const { admin, peers } = this.#world
     const askedMs = Date.now()
     const health = await admin.health(peers.includes(machine) ? machine : undefined)
-    // Release 0.5.0 does not observe addresses.
-    if (health?.addresses === undefined) return
+    if (health === undefined) return
     const incident = brokenOf(health).find(
       (one) => !one.details.every(({ code }) => isLasting(this.#world, { ...one, code })),
     )

@@ -9,8 +9,7 @@ export const invariant: Invariant = async ({ present, peers, admin, tasks }) => 
     const { name, dataDirectory } = machine
     const other = peers.find((peer) => peer.name !== name)
     const search = `grep -rq '"node":"${name}".*"restartedMs"' ${dataDirectoryAt(dataDirectory).evidence}`
-    if (!other || (await machine.shell(search)).exitCode !== 0 || !(await admin.offers('skein why', 'node/', other)))
-      continue
+    if (!other || (await machine.shell(search)).exitCode !== 0) continue
     const { text } = await admin.read(`skein why node/${name}`, other)
     if (!text.includes('started again on')) violations.push(`${other.name} does not know why ${name} stopped: ${text}`)
     if (text.includes(marker)) violations.push(`the marker is in the evidence of ${name}`)

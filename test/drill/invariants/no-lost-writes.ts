@@ -14,15 +14,11 @@ async function newEvents(admin: Administrator): Promise<string[]> {
 }
 
 /** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
-export const invariant: Invariant = async ({ ledgers, round, admin, log, bound, setup }) => {
+export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }) => {
   const affected = ledgers.filter(({ missing }) => missing.length > 0)
   const events = await newEvents(admin)
-  // Release 0.4.0 lists no losses, and a restore may remove their records.
-  const listsLosses =
-    affected.length > 0 &&
-    !round.isRestored &&
-    !setup.features.includes('last-release') &&
-    (await admin.health())?.losses
+  // A restore may remove the records of losses.
+  const listsLosses = affected.length > 0 && !round.isRestored && (await admin.health())?.losses
   return affected.flatMap((ledger) => {
     const { pvc, missing } = ledger
     const reports = [...round.reports, ...events].filter((text) => text.includes(pvc))

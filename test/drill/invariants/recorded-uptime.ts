@@ -8,7 +8,6 @@ async function violationsOf({ admin, ledgers }: World): Promise<string[]> {
   const { ok, stdout, text } = await admin.read('skein health --past -o json')
   if (!ok) return [`skein health --past failed: ${text}`]
   const { availability }: Past = JSON.parse(stdout)
-  // A node of release 0.5.0 keeps no record.
   if (availability === undefined || availability.notes.length > 0) return []
   return ledgers
     .filter(({ pvc }) => pvc.startsWith('shop/'))

@@ -18,18 +18,17 @@ export function restoreCluster(world: World, machine: Machine): void {
   const { admin, bucket, outside } = world
   const restore = async () => {
     await machine.bootWithoutAgent()
-    const confirmation = (await admin.offers('skein snapshot restore', '--take-over', machine)) ? ' --take-over' : ''
     const credentials = `--snapshots-credentials ${outside.path('credentials')}`
     const restoreFrom = (url: string) =>
       admin.run(
-        `skein snapshot restore ${url} --name ${machine.name} ${world.recoveryKeyFlag} ${credentials}${confirmation}`,
+        `skein backup restore ${url} --name ${machine.name} ${world.recoveryKeyFlag} ${credentials} --take-over`,
         machine,
       )
     await machine.setCable('up')
     let result = await restoreFrom(bucket.url)
     // After a wrong clock, the administrator takes the newest snapshot with a possible date.
     if (result.text.includes('name the file')) {
-      const listing = await admin.json<Listing>(`skein snapshot list ${bucket.url} ${credentials}`, machine)
+      const listing = await admin.json<Listing>(`skein backup list ${bucket.url} ${credentials}`, machine)
       result = await restoreFrom(
         `${bucket.url}/${listing?.snapshots.find(({ taken }) => Date.parse(taken) < Date.now())?.name}`,
       )
@@ -74,7 +73,7 @@ function continueOn(world: World, home: Machine): void {
 function rejoining(world: World, machine: Machine): Action[] {
   const { admin } = world
   const invite = async () => {
-    if (!(await admin.offers('skein node', 'rejoin', machine)) || !(await machine.status())?.node) {
+    if (!(await machine.status())?.node) {
       world.tasks.set(`reinstall ${machine.name}`, [() => uninstallState(world, machine), ...joining(world, machine)])
       return true
     }

@@ -100,8 +100,7 @@ async function findOutages(world: World): Promise<string[]> {
 
 async function openIncidents(world: World): Promise<string[]> {
   const { stdout, text } = await world.admin.read('skein health --output json')
-  // The last release does not have this command.
-  if (stdout === '') return text.includes('unknown command') ? [] : [`skein health fails: ${text}`]
+  if (stdout === '') return [`skein health fails: ${text}`]
   const { incidents, unknown, risks = [], losses = [] } = JSON.parse(stdout) as ClusterHealth
   const open = incidents.filter(
     ({ details, remedy }) =>

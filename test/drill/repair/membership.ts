@@ -5,10 +5,11 @@ import type { Machine } from '../world/machine.ts'
 import type { Action, World } from '../world/world.ts'
 import { advance } from './tasks.ts'
 
-export const flagsOf = (world: World, { role, site }: Machine): string[] => [
-  ...(role === 'peer' ? world.peerFlags : []),
-  ...(site === world.bound?.site ? ['--site', site.name] : []),
-]
+/** Not the default, so that a migration that loses the setting is noticed. */
+export const keptBackups = 12
+
+export const flagsOf = (world: World, { site }: Machine): string[] =>
+  site === world.bound?.site ? ['--site', site.name] : []
 
 export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
   admin.machine !== undefined && !(await clients.putRegister(admin.machine))
@@ -16,17 +17,13 @@ export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
 export async function createCluster(world: World): Promise<void> {
   const { admin, outside, bucket } = world
   const [first, ...others] = world.machines as [Machine, ...Machine[]]
-  const [credentials, hasSetting] = [
-    outside.path('credentials'),
-    await admin.offers('skein snapshot', 'add-destination', first),
-  ]
-  if (!hasSetting) world.peerFlags = ['--snapshots', bucket.url, '--snapshots-credentials', credentials]
   first.flags = [...flagsOf(world, first), ...world.recoveryKeyFlag.split(' ')]
   await first.boot()
   await first.server.ready()
   first.flags = flagsOf(world, first)
   await admin.renewKubeconfig()
-  if (hasSetting) await admin.require(`skein backup add-destination ${bucket.url} --credentials ${credentials}`)
+  await admin.require(`skein backup schedule --keep ${keptBackups}`)
+  await admin.require(`skein backup add-destination ${bucket.url} --credentials ${outside.path('credentials')}`)
   for (const machine of others) world.tasks.set(`join ${machine.name}`, joining(world, machine))
   await until('all servers have joined', () => world.sleep(1000).then(() => advance(world)), 400_000)
 }

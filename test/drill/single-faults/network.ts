@@ -49,7 +49,7 @@ export const networkFaults: Rows = {
   async 'backup-destination-down'({ world }) {
     const restart = await refuse(world, ports.s3)
     // Skein does not poll the destination, so the next snapshot finds the fault.
-    const take = () => world.admin.run('skein snapshot take', undefined, 10_000)
+    const take = () => world.admin.run('skein backup take', undefined, 10_000)
     await take()
     return {
       ...everywhere(/^snapshot-upload-failed/),

@@ -50,8 +50,6 @@ export async function judgeStatus(world: World, expected: Expected): Promise<Ver
       })),
     )
     const views = answers.filter((one): one is View => one.health !== undefined)
-    // Release 0.4.0 has no states to judge.
-    if (views.some(({ health }) => !health.risks)) return verdict
     errors = answers.flatMap(({ machine, diagnosis, health }) =>
       (health
         ? healthErrors(health, diagnosis, (one) => one.code === expected.ignores || isExpected(world, diagnosis, one))

@@ -1,10 +1,9 @@
 import { manifest, scriptPod } from '../../lab/script-pod.ts'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 
 /** A colleague gets a namespace, and tries a privileged pod. The safeguards must refuse it, also after the round's faults. */
 export const step: Step = {
-  async run({ admin, tasks, round, outside, setup }, { random }) {
-    if (setup.features.includes('last-release')) return skipped
+  async run({ admin, tasks, round, outside }, { random }) {
     const name = `tenant${random.below(1_000_000)}`
     const pod = scriptPod('root', 'true', { mounts: [] })
     pod.spec!.containers[0]!.securityContext = { privileged: true }

@@ -5,6 +5,6 @@ import { backUp } from '../repair/backups.ts'
 export const step: Step = {
   async run(world, { command }) {
     await backUp(world, command)
-    await command('skein snapshot take')
+    await command('skein backup take')
   },
 }

@@ -22,11 +22,8 @@ export const step: Step = {
           writeFileSync(file, bytes.fill(0xa5, offset, offset + 64), { flush: true })
           world.log(`${file} is damaged at ${offset}`)
         }
-        // An earlier release repairs none of them.
-        if (!world.has('last-release')) {
-          const [kind, damage] = [random.pick(Object.keys(derivedFiles) as DerivedKind[]), random.pick(damages)]
-          world.log(`${damageDerived(machine.server.dataDirectory, kind, damage)} files of ${kind} are ${damage}`)
-        }
+        const [kind, damage] = [random.pick(Object.keys(derivedFiles) as DerivedKind[]), random.pick(damages)]
+        world.log(`${damageDerived(machine.server.dataDirectory, kind, damage)} files of ${kind} are ${damage}`)
         await machine.boot()
       },
     )

@@ -9,7 +9,7 @@ export const step: Step = {
   needs: 'namespace-hosts',
   async run(world, { random }) {
     const machine = random.pick(world.peers)
-    if (!machine || (await world.runsRelease03())) return skipped
+    if (!machine) return skipped
     const { admin, round, tasks } = world
     const name = `declared-${random.below(1_000_000)}`
     const file = join(machine.server.configDirectory, 'manifests', `${name}.json`)

@@ -11,7 +11,6 @@ const codes = ['registries-not-applied', 'option-ignored']
 export const step: Step = {
   needs: 'namespace-hosts',
   async run(world, { random }) {
-    if (await world.runsRelease03()) return skipped
     const { admin, outside, round, tasks } = world
     return world.withMachine(random, world.present, async (machine) => {
       if (!(await machine.status())?.ready) return skipped

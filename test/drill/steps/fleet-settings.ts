@@ -1,12 +1,11 @@
 import type { NodeProgress } from '../../../agent/feature/operations/upgrade/node-settings/rpc.ts'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 
 /** A node gets a setting from the cluster and loses it again. The cluster must accept its own export. */
 export const step: Step = {
   async run(world, { random, command }) {
     const { admin, outside, tasks } = world
     const machine = random.pick(world.present)
-    if (world.has('last-release') || !(await admin.offers('skein node', 'unset'))) return skipped
     const set = `skein node set --node ${machine.name} max-pods=${90 + random.below(20)}`
     const unset = `skein node unset --node ${machine.name} max-pods`
     await command(set)

@@ -24,7 +24,6 @@ async function bootWithSmallBudget(machine: Machine): Promise<void> {
 export const step: Step = {
   needs: 'namespace-hosts',
   async run(world, { random, hold }) {
-    if (await world.runsRelease03()) return skipped
     return world.withMachine(random, world.peers, async (machine) => {
       await machine.powerOff()
       await bootWithSmallBudget(machine)

@@ -4,8 +4,7 @@ import { image } from '../world/services.ts'
 
 /** Somebody deletes a PVC that a pod uses, and removes its finalizer. The volume must stay out of the trash while the pod runs. */
 export const step: Step = {
-  async run({ admin, tasks, round, outside, setup }, { hold }) {
-    if (setup.features.includes('last-release')) return skipped
+  async run({ admin, tasks, round, outside }, { hold }) {
     const name = `in-use-${Date.now()}`
     const pod = scriptPod(name, 'echo data >/data/file; exec sleep 86400', {
       mounts: [{ name, mountPath: '/data' }],

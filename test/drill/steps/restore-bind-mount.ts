@@ -32,7 +32,7 @@ export const step: Step = {
   isDestructive: true,
   async run(world, { random, command }) {
     const machine = random.pick(world.peers)
-    if (!machine || (await world.runsRelease03())) return skipped
+    if (!machine) return skipped
     const { admin, outside, tasks } = world
     const name = `site-${random.below(1_000_000)}`
     const data = outside.path(`${name}/data`)
@@ -52,7 +52,7 @@ export const step: Step = {
     tasks.set(`restore the bind mount of ${name}`, [
       ...lines.map((line) => async () => (await command(line, machine)).ok || admin.succeeds(line, machine)),
       // A later restore of the cluster must not bring the project back.
-      () => admin.succeeds('skein snapshot take'),
+      () => admin.succeeds('skein backup take'),
     ])
     await begin(world)
   },

@@ -1,4 +1,4 @@
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 import { replaceWithBackup } from '../repair/backups.ts'
 import { begin } from '../repair/tasks.ts'
 
@@ -6,7 +6,6 @@ import { begin } from '../repair/tasks.ts'
 export const step: Step = {
   isDestructive: true,
   async run(world, { random, command }) {
-    if (!(await world.admin.offers('skein volumes restore', '--replace'))) return skipped
     replaceWithBackup(world, random.pick(world.ledgers).pvc, command)
     await begin(world)
   },

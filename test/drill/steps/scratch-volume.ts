@@ -1,11 +1,10 @@
 import { claim, manifest, scriptPod } from '../../lab/script-pod.ts'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 import { image } from '../world/services.ts'
 
 /** A pod writes to a generic ephemeral volume, and is deleted. The volume must skip the trash. */
 export const step: Step = {
-  async run({ admin, tasks, round, outside, setup }) {
-    if (setup.features.includes('last-release')) return skipped
+  async run({ admin, tasks, round, outside }) {
     const name = `scratch-${Date.now()}`
     const pod = scriptPod(name, 'echo data >/work/file', {
       mounts: [{ name: 'work', mountPath: '/work' }],

@@ -1,12 +1,11 @@
 import { claim, claimed, manifest, scriptPod } from '../../lab/script-pod.ts'
-import { type Step, skipped } from '../contracts.ts'
+import type { Step } from '../contracts.ts'
 import { image } from '../world/services.ts'
 
 /** A pod on each real host writes to a new shared volume, and waits for the others' files. No mount may keep them from being deleted. */
 export const step: Step = {
   needs: 'real-hosts',
-  async run({ admin, tasks, outside, setup, realHosts }) {
-    if (setup.features.includes('last-release')) return skipped
+  async run({ admin, tasks, outside, realHosts }) {
     const name = `shared-${Date.now()}`
     const script = `touch /work/$HOSTNAME; until [ $(ls /work | wc -l) = ${realHosts.length} ]; do sleep 1; done`
     const pods = realHosts.map((host) => {

@@ -1,12 +1,13 @@
 import { chmodSync, existsSync } from 'node:fs'
 import type { Overview } from '../../../agent/feature/operations/upgrade/model/rpc.ts'
+import { knownFeatureLevel } from '../../../mesh/log/codec/feature-level.ts'
 import { createSigningKey } from '../../fixtures/signed-release.ts'
 import { deriveRelease } from '../../lab/sites/upgrade-scene.ts'
 import type { Step } from '../contracts.ts'
 import { hasQuorum } from '../repair/membership.ts'
 import { begin } from '../repair/tasks.ts'
 
-/** The executable under test is rolled out as a new release. The rollout may be rolled back and repeated. */
+/** The executable under test is rolled out as a new release. The rollout may be rolled back and repeated. Its confirmation must raise the level. */
 export const step: Step = {
   async run(world, { random, command }) {
     const { admin, outside } = world
@@ -37,6 +38,7 @@ export const step: Step = {
       ...rollout,
       ...(random.chance(0.3) ? [steer('skein upgrade rollback'), ...reaches('RolledBack'), ...rollout] : []),
       steer('skein upgrade confirm'),
+      async () => isDisturbed() || (await admin.featureLevel()) === knownFeatureLevel,
       () => hasQuorum(world),
       async () => {
         if (isDisturbed()) await admin.run('skein upgrade abort')

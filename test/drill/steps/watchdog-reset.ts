@@ -7,7 +7,7 @@ const isArmed = async (machine: RealMachine): Promise<boolean> =>
 
 async function hangAgent(machine: RealMachine): Promise<void> {
   const pid = Number((await machine.shell('systemctl show --value --property=MainPID skein')).stdout)
-  // An agent that is starting, or is of release 0.4.0, sends no heartbeats.
+  // An agent that is starting sends no heartbeats.
   const sendsHeartbeats = async () => (await machine.shell(`ls -l /proc/${pid}/fd`)).stdout.includes('heartbeat.json')
   if (!(await sendsHeartbeats())) return
   await machine.signalAgent('STOP')

@@ -1,6 +1,7 @@
 import { parse } from 'yaml'
 import type { VolumeOverview, VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import type { ClusterHealth } from '../../../agent/feature/operations/cluster-health/shared/health.ts'
+import { featureLevelIn } from '../../lab/feature-level.ts'
 import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
 
@@ -90,9 +91,9 @@ export class Administrator {
     return (await this.json<{ name: string }[]>('skein node list', on))?.map(({ name }) => name)
   }
 
-  /** Release 0.3.0 lacks several commands and flags. */
-  async offers(command: string, word: string, on?: Machine): Promise<boolean> {
-    return (await this.read(`${command} --help`, on)).stdout.includes(word)
+  /** NaN if the server does not respond. */
+  async featureLevel(): Promise<number> {
+    return featureLevelIn((await this.read('kubectl get --raw /metrics')).stdout)
   }
 
   async renewKubeconfig(): Promise<boolean> {

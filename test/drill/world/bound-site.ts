@@ -1,7 +1,5 @@
 import { pvcText } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import { witnessPollMs, witnessSteadyMs } from '../../../mesh/clock/mesh-timing.ts'
-import { guardGrantsLevel } from '../../../mesh/log/codec/feature-level.ts'
-import releases from '../../../scripts/releases.json'
 import { guardDirectoryOf } from '../../lab/faults/server.ts'
 import type { Ledger } from '../applications/ledger.ts'
 import { FaultLog, type Period } from '../control/faults.ts'
@@ -84,16 +82,12 @@ export class BoundSite {
     ]
   }
 
-  /** The servers whose lease still depends on ARP, although their release has heartbeats between guards. */
+  /** The servers whose lease still depends on ARP. */
   async missingHeartbeats(): Promise<string[]> {
     const problems: string[] = []
     for (const machine of this.servers) {
       const { exitCode } = await machine.shell(`grep -q fenceWaitMs ${guardDirectoryOf(machine.server)}/report.json`)
-      if (exitCode === 0) continue
-      const { stdout } = await machine.server.skein(['version'])
-      const release = releases.find(({ commit }) => stdout.includes(commit.slice(0, 7)))
-      if (!release || release.featureLevel >= guardGrantsLevel)
-        problems.push(`the guard of ${machine.name} does not use heartbeats`)
+      if (exitCode !== 0) problems.push(`the guard of ${machine.name} does not use heartbeats`)
     }
     return problems
   }

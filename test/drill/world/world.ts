@@ -41,7 +41,7 @@ export class World {
   /** An ingress proxy was stopped on purpose. */
   hadHungProxy = false
   round = new Round()
-  /** This round's clients without timeouts. There are none while servers run the last release. */
+  /** This round's clients without timeouts. */
   connections: Connections | undefined
   bound: BoundSite | undefined
   lab!: Lab
@@ -49,8 +49,6 @@ export class World {
   bucket!: Destination
   /** What a new server gets. */
   installed!: string
-  /** Flags of `skein start` for each full peer. */
-  peerFlags: string[] = []
 
   constructor(
     readonly setup: Setup,
@@ -99,11 +97,6 @@ export class World {
     return this.setup.features.includes(feature)
   }
 
-  /** Whether `--executable` named release 0.3.0, which lacks what several steps use. */
-  async runsRelease03(): Promise<boolean> {
-    return !(await this.admin.offers('skein start', '--ignore-options'))
-  }
-
   sleep(ms: number): Promise<void> {
     return setTimeout(ms, undefined, { signal: this.signal })
   }
@@ -124,8 +117,8 @@ export class World {
   /** Replaces the last round's clients, because they may hang for reasons that the manual allows. */
   async openConnections(): Promise<void> {
     await this.connections?.[Symbol.asyncDispose]()
-    this.connections = this.installed === this.outside.path('last-release') ? undefined : new Connections(this)
-    await this.connections?.untilServed()
+    this.connections = new Connections(this)
+    await this.connections.untilServed()
   }
 
   /** Before a disk is lost: copies that are listed as current must have the writes until now. */
