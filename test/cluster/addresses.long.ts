@@ -1,6 +1,6 @@
 /** Three servers on a plain switch, and a client there that knows nothing of them. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rename } from 'node:fs/promises'
+import { copyFile } from 'node:fs/promises'
 import type { PoolList } from '../../agent/feature/network/load-balancer/rpc.ts'
 import type { ServiceSpec } from '../../api/schema/generated/types/core-v1.ts'
 import type { Host } from '../lab/host.ts'
@@ -78,6 +78,7 @@ beforeAll(async () => {
   for (const [index, host] of [client, ...servers.map((server) => server.host)].entries())
     await host.output(['ip', 'addr', 'add', `fd07::1${index}/64`, 'dev', 'eth0', 'nodad'])
   const [first, ...others] = servers as [Server, ...Server[]]
+  await first.foundWith(await releaseExecutable())
   await first.up()
   await first.pack(others)
   await Promise.all(others.map((server) => server.up()))
@@ -152,8 +153,7 @@ test('nodes of the last release and of this one never announce an address togeth
   })
   const restart = async (server: Server, executable: string) => {
     await server.end('SIGTERM')
-    await copyFile(executable, `${server.executable}.next`)
-    await rename(`${server.executable}.next`, server.executable)
+    await server.install(executable)
     await allAnswerAfter(server.up())
   }
   const first = (await holderOf(spread))!

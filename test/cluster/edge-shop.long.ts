@@ -1,6 +1,5 @@
 /** A public full peer, and a shop of two edge nodes that start without images. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
 import { edgeTaint, silentEdgesAnnotation } from '../../api/object/edge-node.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
@@ -27,6 +26,7 @@ beforeAll(async () => {
   hub = await lab.publicServer('hub', 1, { images: ['busybox'] })
   ;({ server: left, router } = await lab.siteServer('left', 2, 'plain', { images: [] }))
   right = await lab.networkServer('right', router, 2, 3, { images: [] })
+  await hub.foundWith(oldRelease)
   await hub.up()
   for (const edge of [left, right]) await edge.start(['--site', 'shop', '--join', await hub.token('--edge')])
   for (const edge of [left, right]) await edge.ready()
@@ -76,8 +76,7 @@ test('its pod is replaced next door after a power cut', async () => {
 test('a false report is refuted, also by an edge node of the last release', async () => {
   const pod = await served()
   await right.end('SIGTERM')
-  await rm(right.executable)
-  await copyFile(oldRelease, right.executable)
+  await right.install(oldRelease)
   await right.start()
   await right.ready()
   await until('it has its uplink', async () => (await right.status())?.edge?.hasQuorum === true)

@@ -1,18 +1,15 @@
-/** Failover on real agents: three voters in an office, and a shop with two servers. Release 0.2.0 has no failover. */
+/** Failover on real agents: three voters in an office, and a shop with two servers. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
 import { failoverStatusCall } from '../../agent/feature/sites/failover/rpc.ts'
 import { askNode } from '../../agent/framework/command/running-node.ts'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { leaderOf } from '../lab/leader.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
 
 setDefaultTimeout(400_000)
-const oldRelease = await releaseExecutable('0.2.0')
 let cluster: SiteCluster
 let office: Server
 let left: Server
@@ -75,7 +72,6 @@ beforeAll(async () => {
   cluster = await SiteCluster.open('failover', {
     nodes: 5,
     perSite: 3,
-    acceptsOldNodes: true,
     flags: ['--eviction-hard', 'none'],
   })
   await cluster.start()
@@ -134,12 +130,4 @@ test('the leader loses power', async () => {
   const leader = await leaderOf(cluster.servers)
   await failOver('leader', leader, cluster.siteOf(leader).servers.find((server) => server !== leader)!)
   await powerOn(leader)
-})
-
-test('a server with an earlier release loses power', async () => {
-  await right.end('SIGTERM')
-  await rm(right.executable)
-  await copyFile(oldRelease, right.executable)
-  await right.up()
-  await failOver('old-release', right, left)
 })

@@ -32,6 +32,7 @@ beforeAll(async () => {
       images: ['busybox'],
       flags: ['--dht', 'none'],
     })
+    if (number === 1) await server.foundWith(oldRelease)
     await server.up(servers[0] ? ['--join', await servers[0].token()] : [])
     servers.push(server)
   }

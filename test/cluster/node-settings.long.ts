@@ -4,23 +4,22 @@ import type { NodeProgress } from '../../agent/feature/operations/upgrade/node-s
 import { readStored } from '../../agent/feature/operations/upgrade/node-settings/stored.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { Lab } from '../lab/lab.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
-test('settings reach voters and an edge node beside a voter of 0.4.0, through a power cut and a killed supervisor', async () => {
+test('settings reach voters and an edge node, through a power cut and a killed supervisor', async () => {
   const lab = await Lab.forTest('settings-mixed')
   try {
     const equipment = { images: [] }
     const first = await lab.publicServer('first', 1, equipment)
     const second = await lab.publicServer('second', 2, equipment)
-    const old = await lab.publicServer('old', 3, { ...equipment, executable: await releaseExecutable('0.4.0') })
+    const third = await lab.publicServer('third', 3, equipment)
     const edge = await lab.publicServer('edge', 4, equipment)
     await first.up()
     const short = ['--from-literal=healthTimeout=90s', '--from-literal=minHealthy=30s']
     await first.kubectl(['-n', 'kube-system', 'create', 'configmap', 'skein-node-settings', ...short])
-    for (const server of [second, old]) await server.start(['--join', await first.token()])
+    for (const server of [second, third]) await server.start(['--join', await first.token()])
     await edge.start(['--join', await first.token('--edge')])
-    for (const server of [second, old, edge]) await server.ready()
+    for (const server of [second, third, edge]) await server.ready()
     await until('three voters', async () => (await first.status())?.quorum?.voters.length === 3)
 
     await first.ask('node', 'set', '--site', 'later', 'max-pods=20')
@@ -36,15 +35,13 @@ test('settings reach voters and an edge node beside a voter of 0.4.0, through a 
     await second.ready()
     expect(await readStored(fileOf(second))).toMatchObject({ failure: { isConfirmed: false } })
 
-    await first.ask('node', 'set', '--node', 'old', 'max-pods=50')
+    await first.ask('node', 'set', '--node', 'third', 'max-pods=50')
     const states = async () => {
       const { nodes } = JSON.parse(await first.ask('node', 'settings', '-o', 'json')) as { nodes: NodeProgress[] }
       return nodes.map(({ node, state }) => `${node} ${state}`).sort()
     }
-    await untilEqual('the second trial', states, ['edge Done', 'first Done', 'old Blocked', 'second Done'], 300_000)
+    await untilEqual('the second trial', states, ['edge Done', 'first Done', 'second Done', 'third Done'], 300_000)
 
-    // An edge node does not get the ConfigMap from an uplink of 0.4.0.
-    await old.end('SIGTERM')
     await first.ask('node', 'set', '--node', 'edge', 'max-pods=50')
     await until('the trial of the edge node', () => isOnTrial(edge), 300_000)
     await edge.end('SIGKILL')
@@ -56,7 +53,7 @@ test('settings reach voters and an edge node beside a voter of 0.4.0, through a 
     )
     expect(`${(await first.status())?.remarks}`).toMatch(/node setting.*later/)
 
-    for (const server of [first, second, edge]) await server.end('SIGTERM')
+    for (const server of [first, second, third, edge]) await server.end('SIGTERM')
     await second.start()
     await until('a start without the cluster', async () =>
       /max-pods +50 +cluster/.test(await second.ask('node', 'settings', 'second').catch(() => '')),

@@ -1,29 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
-import { copyFile, rename } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
-import {
-  askAcross,
-  deployEverywhere,
-  exitCodeOf,
-  nodeOf,
-  probedOn,
-  startAnew,
-  untilAllReach,
-  wipe,
-} from '../lab/pod-paths.ts'
+import { deployEverywhere, exitCodeOf, nodeOf, probedOn, startAnew, untilAllReach, wipe } from '../lab/pod-paths.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
-const today = resolve(import.meta.dir, '../../dist/skein')
 const flags = ['--dht', 'none']
 
 /** On one network, so that they reach each other by routes. */
-async function threeServers(lab: Lab, executable?: string): Promise<[Server, Server, Server]> {
+async function threeServers(lab: Lab): Promise<[Server, Server, Server]> {
   const { router } = await (await lab.segment()).network('shop', 7, 'plain')
-  const add = (number: number) =>
-    lab.networkServer(`s${number}`, router, 7, number + 1, { flags, images: [], executable })
+  const add = (number: number) => lab.networkServer(`s${number}`, router, 7, number + 1, { flags, images: [] })
   return [await add(1), await add(2), await add(3)]
 }
 
@@ -72,9 +59,9 @@ describe('pods reach each other when member numbers change', () => {
   test('a restore on s1, which gives up the other members', async () => {
     const [s1, ...others] = servers
     const snapshot = join(s1.directory, 'snapshot')
-    await s1.ask('snapshot', 'save', snapshot, '--plain')
+    await s1.ask('backup', 'save', snapshot, '--plain')
     await Promise.all(servers.map(wipe))
-    await s1.ask('snapshot', 'restore', snapshot, '--name', s1.name)
+    await s1.ask('backup', 'restore', snapshot, '--name', s1.name)
     await startAnew(s1)
     for (const { name } of others) await s1.ask('node', 'remove', name, '--force')
     await joinAll(s1, others)
@@ -96,52 +83,5 @@ describe('pods reach each other when member numbers change', () => {
     await s2.up()
     await joinAll(s2, [s3, s1])
     await whole('0', '1', '2')
-  }, 900_000)
-})
-
-describe('a cluster that an earlier release has left with wrong ranges', () => {
-  let lab: Lab
-  let servers: [Server, Server, Server]
-  const upgrade = async (server: Server) => {
-    await copyFile(today, `${server.executable}.new`)
-    await rename(`${server.executable}.new`, server.executable)
-    await server.up()
-  }
-
-  beforeAll(async () => {
-    const old = await releaseExecutable('0.2.0')
-    lab = await Lab.forTest('mended')
-    servers = await threeServers(lab, old)
-    await startAnew(servers[0])
-    await joinAll(servers[0], [servers[1]])
-    await leaveAndRejoin(servers)
-    await deployEverywhere(servers[0])
-    await servers[0].kubectl(['rollout', 'status', 'daemonset/everywhere', '--timeout=150s'])
-  }, 1_200_000)
-
-  afterAll(async () => {
-    await lab.close()
-  }, 300_000)
-
-  test('repairs itself when it is upgraded, and keeps its Nodes and pods', async () => {
-    const [s1, s2] = servers
-    await s1.kubectl(['label', 'node', 's2', 'shop=north'])
-    await s1.kubectl(['taint', 'node', 's2', 'till=only:NoSchedule'])
-    await s1.kubectl(['cordon', 's2'])
-    const pods = () => s1.kubectl(['get', 'pods', '-o', 'jsonpath={..metadata.uid} {..podIP} {..restartCount}'])
-    const [before, podsBefore] = [await nodeOf(s2), await pods()]
-    expect([before.spec!.podCIDR, await askAcross(s1, s2)]).toEqual(['10.42.1.0/24', ''])
-
-    // The two releases are too far apart to run together.
-    await Promise.all(servers.map((server) => server.end('SIGTERM')))
-    await Promise.all(servers.map(upgrade))
-    await untilAllReach(servers)
-    await untilEqual('the probes', () => probedOn(s2), { s1: 'ok', s3: 'ok' })
-
-    const { metadata, spec } = await nodeOf(s2)
-    expect(metadata).toMatchObject({ uid: before.metadata!.uid, labels: { shop: 'north' } })
-    expect(spec).toMatchObject({ podCIDR: '10.42.2.0/24', unschedulable: true })
-    expect(spec!.taints).toContainEqual({ key: 'till', value: 'only', effect: 'NoSchedule' })
-    expect(await pods()).toBe(podsBefore)
   }, 900_000)
 })

@@ -2,7 +2,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -22,7 +21,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
   let till: Server
   let stolen: Server
   let late: Server
-  let older: Server
+  let manual: Server
   const key = () => join(office.directory, 'recovery-key')
   const snapshot = () => join(office.directory, 'saved.snapshot')
   const statusOf = async (server: Server) => JSON.stringify((await server.status().catch(() => undefined)) ?? {})
@@ -39,7 +38,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
     till = (await lab.siteServer('till', 3, 'plain', bare)).server
     stolen = await lab.publicServer('stolen', 4, bare)
     late = await lab.publicServer('late', 5, bare)
-    older = await lab.publicServer('older', 6, { ...bare, executable: await releaseExecutable('0.3.0') })
+    manual = await lab.publicServer('manual', 6, bare)
     await office.up(['--recovery-key-file', key()])
     await office.ask('node', 'voters', '1')
     await office.kubectl(['create', 'namespace', 'retail'])
@@ -47,10 +46,9 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
     for (const server of [shop, stolen]) await server.up(['--join', await office.token()])
     await till.start(['--join', await office.token('--edge')])
     await till.ready()
-    // Afterwards, because an uplink of 0.3.0 would not give the edge node the key that verifies invitations.
-    await older.up(['--join', await office.token()])
+    await manual.up(['--join', await office.token()])
     await office.ask('kubeconfig', '--user', 'ann')
-    await office.ask('snapshot', 'save', snapshot())
+    await office.ask('backup', 'save', snapshot())
 
     await stolen.end('SIGKILL')
     await office.ask('node', 'remove', 'stolen', '--force')
@@ -63,7 +61,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
       shop.kubectl(['--context', 'site', '-n', 'retail', 'create', 'configmap', 'prices']).then(Boolean, () => false),
     )
     await office.uninstall('--state')
-    await office.ask('snapshot', 'restore', snapshot(), '--recovery-key-file', key(), '--name', 'office')
+    await office.ask('backup', 'restore', snapshot(), '--recovery-key-file', key(), '--name', 'office')
     await office.up()
   }, limitMs)
 
@@ -75,7 +73,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
   test(
     'awaits its members, and refuses the node that was removed after the snapshot',
     async () => {
-      expect(await awaited()).toEqual(['shop', 'stolen', 'till', 'older'])
+      expect(await awaited()).toEqual(['shop', 'stolen', 'till', 'manual'])
       await stolen.start()
       await warns(office, 'shop is awaited since the restore or recovery: it asks to rejoin, and has a newer state')
       await warns(stolen, 'rejoin-pending')
@@ -110,7 +108,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
     async () => {
       const [kept] = /[^\s"]+state\.snapshot/.exec(await statusOf(shop))!
       const spare = await lab.server('spare', { images: [] })
-      await spare.ask('snapshot', 'restore', kept, '--recovery-key-file', key(), '--name', 'spare')
+      await spare.ask('backup', 'restore', kept, '--recovery-key-file', key(), '--name', 'spare')
       await spare.up()
       expect(await spare.kubectl(['get', 'configmaps'])).toContain('after-the-snapshot')
       await spare.end('SIGTERM')
@@ -119,7 +117,7 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
   )
 
   test(
-    'a node that joined after the snapshot rejoins with a token, and a node of 0.3.0 by the manual steps',
+    'a node that joined after the snapshot rejoins with a token, and another by the manual steps',
     async () => {
       expect(await shop.ask('node', 'rejoin', await office.token()).catch(String)).toContain('has quorum')
       await late.ask('node', 'rejoin', await office.token())
@@ -127,10 +125,10 @@ describe('a cluster whose office is lost, and restored from a snapshot', () => {
       await late.ready()
       await late.kubectl(['get', 'configmap', 'after-the-rejoin'])
 
-      await older.end('SIGTERM')
-      await older.uninstall('--state', '--discard-unmerged')
-      await older.up(['--join', await office.token()])
-      await older.kubectl(['get', 'configmap', 'after-the-rejoin'])
+      await manual.end('SIGTERM')
+      await manual.uninstall('--state', '--discard-unmerged')
+      await manual.up(['--join', await office.token()])
+      await manual.kubectl(['get', 'configmap', 'after-the-rejoin'])
       expect(await awaited()).toEqual([])
       copyFileSync(shop.kubeconfig, till.kubeconfig)
       await till.kubectl(['wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=120s'])

@@ -1,12 +1,8 @@
-/** Shared shims through a rollback and an upgrade, and under systemd with cgroup v2. */
+/** Shared shims under systemd with cgroup v2. */
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rename } from 'node:fs/promises'
-import { runtimeProcesses } from '../../agent/worker/runtime/runtime-processes.ts'
 import { makeImages } from '../fixtures/images/make.ts'
-import { builtExecutable, Lab } from '../lab/lab.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
-import { crashContainers } from '../lab/runtime-view.ts'
+import { Lab } from '../lab/lab.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
@@ -37,37 +33,6 @@ async function expectRunning(server: Server, restarts: number): Promise<void> {
   await until('the pod responds', async () => (await restartCount(server)) >= restarts && (await responds()))
   expect(await restartCount(server)).toBe(restarts)
 }
-
-test('release 0.5.0 keeps a shared shim whose first pod is gone', async () => {
-  const old = await releaseExecutable('0.5.0')
-  const server = await lab.server('one', { executable: builtExecutable, images: ['busybox'], flags: ['--dht', 'none'] })
-  const shimCount = () =>
-    [...runtimeProcesses('containerd-shim-runc-v2').values()].filter(([path]) => path!.startsWith(server.dataDirectory))
-      .length
-  const switchTo = async (executable: string): Promise<void> => {
-    await server.end('SIGTERM')
-    await copyFile(executable, `${server.executable}.new`)
-    await rename(`${server.executable}.new`, server.executable)
-    await server.up()
-  }
-  await server.up()
-  await start(server, 'first')
-  await start(server, 'second')
-  expect(shimCount()).toBe(1)
-  await server.kubectl(['delete', 'pod', 'first'])
-  await switchTo(old)
-  await Bun.sleep(orphanChecksMs)
-  await expectRunning(server, 0)
-  await crashContainers(server)
-  await expectRunning(server, 1)
-
-  await switchTo(builtExecutable)
-  await start(server, 'third')
-  expect(shimCount()).toBe(2)
-  await expectRunning(server, 1)
-  await server.kubectl(['delete', 'pod', '--all'])
-  await until('the shims exit', () => shimCount() === 0)
-})
 
 test('under systemd, a shared shim survives a restart of the service, and its death leaves no process', async () => {
   const { router } = await (await lab.segment()).network('lan', 2, 'plain')

@@ -1,6 +1,5 @@
 /** Sites on real nodes: an office and a shop behind NAT. One node runs the last release. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
 import type { SiteList } from '../../agent/feature/sites/sites/rpc.ts'
 import { pageLink, Visit } from '../dashboard/visit.ts'
 import { openBrowser } from '../lab/browser.ts'
@@ -22,9 +21,8 @@ beforeAll(async () => {
   })
   office = cluster.servers[0]!
   shop = cluster.servers[2]!
-  const { executable } = cluster.servers[3]!
-  await rm(executable)
-  await copyFile(lastRelease, executable)
+  await office.foundWith(lastRelease)
+  await cluster.servers[3]!.install(lastRelease)
   await cluster.start()
 })
 

@@ -1,4 +1,4 @@
-/** Support bundles of a mixed cluster: the founder runs release 0.2.0, which has no `support-bundle`. */
+/** Support bundles of a mixed cluster: the founder runs the last release. */
 
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { appendFile, stat } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
-const old = await releaseExecutable('0.2.0')
+const old = await releaseExecutable()
 const places = ['secret', 'webhook', 'env', 'arg', 'command', 'proxy', 'registry', 'mirror'] as const
 const markers = Object.fromEntries(places.map((place) => [place, `m4rker${place}7Q`]))
 const secrets = Object.values(markers)
@@ -113,7 +113,7 @@ test('collects from every node, without any of the markers', async () => {
     async () => (await bundle(office, '--node', 'shop')).states.join() === 'shop collected',
   )
   const { states, read } = await bundle(office)
-  expect(states).toEqual(['founder older-release', 'office collected', 'shop collected'])
+  expect(states).toEqual(['founder collected', 'office collected', 'shop collected'])
   expect(JSON.parse(await read('shop/status.json')).node).toBe('shop')
   expect(await read('shop/agent.log')).toContain('leaked [redacted]')
   expect(await read('shop/containerd.log')).toContain('[redacted]')
@@ -123,7 +123,7 @@ test('collects from every node, without any of the markers', async () => {
   expect(await read('cluster/events.json')).toContain('[redacted]')
 }, 200_000)
 
-test('the new executable collects from the agent of an older release', async () => {
+test('the new executable collects from the agent of the last release', async () => {
   const file = join(founder.directory, 'bundle.tar.gz')
   const command = [office.executable, 'support-bundle', '--data-dir', founder.dataDirectory, '--out', file]
   expect(await output(founder.host.command(command), { env: founder.ownEnvironment })).toMatch(/founder +collected/)

@@ -5,7 +5,6 @@
  */
 import '../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, rm } from 'node:fs/promises'
 import type { NodeTransport } from '../../agent/network/rpc.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
@@ -66,8 +65,8 @@ beforeAll(async () => {
   })
   const [first, second, third, fourth, fifth] = cluster.servers as [Server, Server, Server, Server, Server]
   ;[office, neighbour, shop] = [second, fourth, fifth]
-  await rm(third.executable)
-  await copyFile(lastRelease, third.executable)
+  await first.foundWith(lastRelease)
+  await third.install(lastRelease)
   const line = { roundTripMs: 600, lossPercent: 2, bitsPerSecond: 256_000 }
   if (isBadLine) await (await cluster.lab.segment()).degradeUplink(cluster.siteOf(shop).uplink, 2, line)
   await cluster.start()

@@ -1,17 +1,16 @@
+/** The container runtime through an upgrade from the last release, and a rollback. */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { copyFile, rename, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { runtimeProcesses } from '../../agent/worker/runtime/runtime-processes.ts'
-import { Lab } from '../lab/lab.ts'
+import { builtExecutable, Lab } from '../lab/lab.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import { crashContainers, runningSince } from '../lab/runtime-view.ts'
 import { manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 
-/** It has containerd 1.7. */
-const old = await releaseExecutable('0.2.0')
-const current = resolve(import.meta.dir, '../../dist/skein')
+const old = await releaseExecutable()
 let lab: Lab
 let server: Server
 
@@ -46,32 +45,29 @@ async function responds(name: string): Promise<void> {
   )
 }
 
-async function switchTo(executable: string, version: string): Promise<void> {
-  await copyFile(executable, `${server.executable}.new`)
-  await rename(`${server.executable}.new`, server.executable)
+async function switchTo(executable: string): Promise<void> {
+  await server.install(executable)
   await server.up()
-  const nodes = () => server.kubectl(['get', 'nodes', '-o', 'wide'])
-  await until(`containerd ${version} runs`, async () => (await nodes()).includes(`containerd://${version}`))
 }
 
-test('the upgrade from containerd 1.7 keeps containers and images', async () => {
+test('the upgrade from the last release keeps containers and images', async () => {
   const before = await runningSince(server)
   await server.end('SIGTERM')
-  await switchTo(current, '2.')
+  await switchTo(builtExecutable)
   await responds('kept')
   expect(await runningSince(server)).toEqual(before)
   await server.kubectl(['delete', 'pod', 'deleted'])
   await start('new')
 }, 300_000)
 
-test('containers of both versions survive a restart of containerd while their shims are stalled', async () => {
+test('containers of both releases survive a restart of containerd while their shims are stalled', async () => {
   const pidsOf = (program: 'containerd' | 'containerd-shim-runc-v2') =>
     [...runtimeProcesses(program)]
       .filter(([, words]) => words[0]!.startsWith(`${server.dataDirectory}/`))
       .map(([pid]) => pid)
   const before = await runningSince(server)
   const [shims, [daemon]] = [pidsOf('containerd-shim-runc-v2'), pidsOf('containerd')]
-  expect(shims).toHaveLength(2)
+  expect(shims).not.toBeEmpty()
   for (const pid of shims) process.kill(pid, 'SIGSTOP')
   process.kill(daemon!, 'SIGKILL')
   await until('containerd starts again', () => pidsOf('containerd').some((pid) => pid !== daemon))
@@ -82,7 +78,7 @@ test('containers of both versions survive a restart of containerd while their sh
   expect(await runningSince(server)).toEqual(before)
 }, 300_000)
 
-test("a container restarts in a sandbox that has containerd 1.7's shim", async () => {
+test("a container restarts in a sandbox that has the last release's shim", async () => {
   await crashContainers(server)
   await server.kubectl([
     'wait',
@@ -95,9 +91,9 @@ test("a container restarts in a sandbox that has containerd 1.7's shim", async (
 
 test('after a rollback, and after the next reboot, all pods start from the same images', async () => {
   await server.end('SIGTERM')
-  await switchTo(old, '1.7')
+  await switchTo(old)
   for (const name of ['kept', 'new']) await responds(name)
   await server.powerOff()
-  await switchTo(old, '1.7')
+  await switchTo(old)
   for (const name of ['kept', 'new']) await responds(name)
 }, 300_000)

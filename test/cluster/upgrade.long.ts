@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { copyFile, rename, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { NumberedWriter } from '../lab/numbered-writer.ts'
@@ -56,7 +56,7 @@ describe('a rolling upgrade', () => {
     const leader = await cluster.leader()
     const server = cluster.servers.find((other) => other !== leader && other !== learner)!
     writable = cluster.servers.filter((other) => other !== server)
-    await replaceExecutable(server, today)
+    await server.install(today)
     await server.end('SIGTERM')
     for (const name of ['operations', 'view']) await rm(join(server.dataDirectory, name), { recursive: true })
     await server.start()
@@ -99,7 +99,7 @@ describe('a rolling upgrade', () => {
     for (const server of new Set([learner, ...cluster.servers.filter((other) => other !== leader), leader])) {
       const running = await runningSince(server)
       writable = cluster.servers.filter((other) => other !== server)
-      await replaceExecutable(server, executable)
+      await server.install(executable)
       await server.end('SIGTERM')
       await server.start()
       await server.ready()
@@ -148,8 +148,3 @@ describe('a rolling upgrade', () => {
 
 const list = async (server: Server, field: string, ...what: string[]): Promise<string[]> =>
   (await server.kubectl(['get', ...what, '-o', `jsonpath={.items[*]${field}}`])).split(' ')
-
-async function replaceExecutable(server: Server, executable: string): Promise<void> {
-  await copyFile(executable, `${server.executable}.new`)
-  await rename(`${server.executable}.new`, server.executable)
-}

@@ -59,7 +59,9 @@ beforeAll(async () => {
   s1 = await lab.publicServer('s1', 1, equipment)
   s2 = await lab.publicServer('s2', 2, { ...equipment, executable: lastRelease })
   mkdirSync(outside.path('disk'))
-  await s1.up(['--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')])
+  const flags = ['--recovery-key-file', outside.path('key'), '--snapshots', outside.path('disk')]
+  await s1.foundWith(lastRelease, flags)
+  await s1.up(flags)
   browser = await openBrowser(s1.host)
   visit = await Visit.open(browser, await pageLink(s1))
 })

@@ -25,15 +25,10 @@ spec:
 const patienceMs = 300_000
 
 /** What a person does with a fresh installation: looks, starts the service, and runs a pod. Gives the pod's output. */
-export async function runFirstPod(
-  container: Container,
-  { isAtTerminal = false, flags = [] as string[] } = {},
-): Promise<string> {
+export async function runFirstPod(container: Container, { isAtTerminal = false } = {}): Promise<string> {
   const { exitCode, stdout, stderr } = await container.run(['skein', 'check'], { timeoutMs: patienceMs })
   if (exitCode !== 0) throw new Error(`skein check ended with ${exitCode}:\n${stdout}${stderr}`)
-  const install = isAtTerminal
-    ? ['script', '-qec', 'skein install', '/dev/null']
-    : ['skein', 'install', '--wait', ...flags]
+  const install = isAtTerminal ? ['script', '-qec', 'skein install', '/dev/null'] : ['skein', 'install', '--wait']
   await container.output(install, { timeoutMs: patienceMs })
   await container.output(['test', '-s', '/root/skein-recovery-key'])
   await container.output(['skein', 'status'])

@@ -95,8 +95,7 @@ test('a node of the last release upgrades from its URL and rolls back, while its
   const previous = await releaseExecutable()
   await onNewServer(async (shell, container) => {
     await container.output(['cp', previous, '/usr/local/bin/skein'])
-    // Release 0.5.0 writes a recovery key only with this flag.
-    await runFirstPod(container, { flags: ['--recovery-key-file', '/root/skein-recovery-key'] })
+    await runFirstPod(container)
     const before = await serviceFacts(container)
     await shell('curl -fLO $RELEASE_URL/release-key.pub; skein upgrade trust release-key.pub')
     await shell('skein upgrade start $RELEASE_URL --min-healthy 30s')

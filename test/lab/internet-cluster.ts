@@ -68,7 +68,7 @@ export class InternetCluster {
     return this.servers[0]!.up([...this.dhtFlags, ...this.#founderFlags, ...flags])
   }
 
-  /** The flags with which one server joins. They name the DHT, which the tokens of earlier releases do not carry. */
+  /** The flags with which one server joins. */
   async joinFlags(): Promise<string[]> {
     return [...this.dhtFlags, '--join', await this.servers[0]!.token()]
   }

@@ -199,7 +199,7 @@ export class Lab {
   }
 
   async #equip(host: Host, name: string, equipment: ServerEquipment & { ownsHost?: boolean }): Promise<Server> {
-    // How full this machine is says nothing of the servers that it plays. Earlier releases do not know the flag.
+    // How full this machine is says nothing of the servers that it plays.
     const own = equipment.executable === undefined ? ['--eviction-hard', 'none'] : []
     const server = this.#serverOn(host, name, [...own, ...(equipment.flags ?? [])], equipment.hasHostname)
     this.#servers.push(server)

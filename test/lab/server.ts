@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, open } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Subprocess } from 'bun'
 import { type NodeStatus, readStatus } from '../../agent/framework/status.ts'
@@ -103,6 +103,24 @@ export class Server {
     await this.start(flags)
     await this.ready()
     await this.writeKubeconfig()
+  }
+
+  /** Replaces the executable for the next start. A running agent and other hard links keep the old file. */
+  async install(executable: string): Promise<void> {
+    await copyFile(executable, `${this.executable}.new`)
+    await rename(`${this.executable}.new`, this.executable)
+  }
+
+  /**
+   * Creates the cluster with the last release's executable, and stops. The next start is an unconfirmed upgrade, so nodes of that
+   * release can join. A cluster that this build creates refuses them.
+   */
+  async foundWith(executable: string, flags: string[] = []): Promise<void> {
+    await rename(this.executable, `${this.executable}.own`)
+    await this.install(executable)
+    await this.up(flags)
+    await this.end('SIGTERM')
+    await rename(`${this.executable}.own`, this.executable)
   }
 
   /** Waits until every part is ready. Throws when the agent ends before, or at the deadline, with what it said. */
@@ -212,8 +230,7 @@ export class Server {
     await this.end('SIGTERM')
     // Never started, or removed already: its folder goes with the lab.
     if (!existsSync(join(this.dataDirectory, 'identity'))) return
-    // Earlier releases have neither the folder nor the flag.
-    await this.uninstall('--data', ...(existsSync(join(this.dataDirectory, 'branch')) ? ['--discard-unmerged'] : []))
+    await this.uninstall('--data', '--discard-unmerged')
   }
 
   /** Runs `skein uninstall` and gives what it printed. The agent has to have ended. */

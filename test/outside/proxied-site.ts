@@ -24,9 +24,9 @@ export class ProxiedSite {
     }
   }
 
-  static async open(executable?: string): Promise<ProxiedSite> {
+  static async open(): Promise<ProxiedSite> {
     const flags = ['--eviction-hard', 'none']
-    const cluster = await SiteCluster.open('proxy', { nodes: 2, publicMembers: 1, images: [], flags, executable })
+    const cluster = await SiteCluster.open('proxy', { nodes: 2, publicMembers: 1, images: [], flags })
     return new ProxiedSite(cluster, await OutsideHost.open(cluster.lab, ['tinyproxy-bin', 'python3-aiosmtpd']))
   }
 

@@ -1,8 +1,6 @@
 import { expect, test } from 'bun:test'
-import { appendFileSync, copyFileSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { builtExecutable } from '../lab/lab.ts'
-import { releaseExecutable } from '../lab/other-release.ts'
 import { ImageScene, registryHost } from '../lab/sites/image-scene.ts'
 import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
 import { receivedMessages } from './mail-server.ts'
@@ -74,20 +72,4 @@ test('a site behind an HTTP proxy with a company CA joins, backs up, pulls, send
   expect(await shop.skein(command, { env: shop.env })).toMatchObject({ exitCode: 0 })
   await upgrade.until('Upgraded')
   expect(await upgrade.checksums([hub, shop])).toEqual([await checksumOf(next)])
-}, 1_200_000)
-
-test('a node of 0.3.0 with a proxy variable keeps its direct WebSocket link after the upgrade', async () => {
-  await using site = await ProxiedSite.open(await releaseExecutable('0.3.0'))
-  const { cluster, hub, shop } = site
-  await site.serve()
-  await (await cluster.lab.segment()).blockUdp(cluster.siteOf(shop).uplink)
-  await cluster.start()
-  await shop.end('SIGTERM')
-  rmSync(shop.executable)
-  copyFileSync(builtExecutable, shop.executable)
-  await shop.up()
-  await shop.kubectl(['create', 'configmap', 'upgraded'])
-  const links = await hub.host.output(['ss', '-Htn', 'state', 'established', 'sport = 6444'])
-  expect(links).toContain(`51.10.0.${cluster.siteOf(shop).number}:`)
-  expect(links).not.toContain(site.outside.address)
 }, 1_200_000)

@@ -1,10 +1,11 @@
 /**
- * A shop that release 0.4.0 has protected keeps its earlier failover protocol until an upgrade is confirmed. While it sells, it
- * upgrades from the last release, rolls back, upgrades again and confirms. A server loses power in each phase.
+ * A protected shop upgrades from the last release while it sells, rolls back, upgrades again and confirms. A server loses power in
+ * each phase.
  */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import type { NodePhase, UpgradePhase } from '../../agent/feature/operations/upgrade/shared/kind.ts'
-import { guardGrantsLevel } from '../../mesh/log/codec/feature-level.ts'
+import { knownFeatureLevel, previousFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
+import { featureLevelOf } from '../lab/feature-level.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import type { Server } from '../lab/server.ts'
 import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
@@ -14,22 +15,18 @@ import { dieAnsweringArp } from './protection/scenes.ts'
 
 setDefaultTimeout(900_000)
 
-const oldest = await releaseExecutable('0.4.0')
-let previous: string
+const previous = await releaseExecutable()
 let next: string
 let till: ProtectedTill
 let upgrade: UpgradeScene
 let isIntact = true
 
 beforeAll(async () => {
-  till = await ProtectedTill.start('mixed-shop', setups.copied, { executable: oldest })
+  till = await ProtectedTill.start('mixed-shop', setups.copied, { executable: previous })
   upgrade = new UpgradeScene(till.shop.cluster)
   await upgrade.trust()
   next = await upgrade.release('next')
-  await till.untilReplicated()
-  previous = await upgrade.upgradeToLastRelease('0.4.0')
-  await untilAllRun('Upgraded', previous)
-  await till.untilReplicated()
+  await till.untilProtected()
 })
 afterAll(() => till?.close())
 
@@ -85,12 +82,7 @@ async function upgradeOnly(canary: Server, partner: Server): Promise<void> {
   await till.untilReplicated()
 }
 
-async function featureLevel(): Promise<number> {
-  const metrics = await upgrade.first.kubectl(['get', '--raw', '/metrics'])
-  return Number(/^skein_feature_level\S* (\d+)/m.exec(metrics)![1])
-}
-
-phase('during the upgrade, this build takes over from the earlier release', async () => {
+phase('during the upgrade, this build takes over from the last release', async () => {
   await upgradeOnly(till.cast.standby, till.cast.primary)
   await failOver()
 })
@@ -106,10 +98,9 @@ phase('the upgrade finishes although the standby loses power in its trial', asyn
   await untilAllRun('Upgraded', next)
 })
 
-phase('before the confirmation, the shop fails over by the earlier protocol', async () => {
+phase('before the confirmation, the shop fails over, and its data stays readable for the last release', async () => {
   await failOver()
-  expect(await featureLevel()).toBeLessThan(guardGrantsLevel)
-  expect(await till.usesGrants(till.cast.primary)).toBe(false)
+  expect(await featureLevelOf(upgrade.first)).toBe(previousFeatureLevel)
 })
 
 phase('the rollback finishes although the primary loses power in its turn', async () => {
@@ -126,10 +117,13 @@ phase('during the second upgrade, the rolled-back server takes over from this bu
   await untilAllRun('Upgraded', next)
 })
 
-phase('the primary loses power while the confirmation switches the protocol', async () => {
+phase('the primary loses power while the confirmation raises the feature level', async () => {
   await failOver(async (primary) => {
     await steer('confirm')
-    await till.shop.until('the level is raised', async () => (await featureLevel()) >= guardGrantsLevel)
+    await till.shop.until(
+      'the level is raised',
+      async () => (await featureLevelOf(upgrade.first)) === knownFeatureLevel,
+    )
     await till.cutPower(primary)
   })
   await till.untilProtected()

@@ -7,12 +7,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { checkLock } from '../../inputs/check.ts'
-import releases from '../../releases.json'
 import { type Outcome, sumOutcomes } from '../job.ts'
 import { root } from '../parts.ts'
 import { gateParts, selectParts } from './gate.ts'
 import { type Inputs, readInputs, resultsFile } from './inputs.ts'
-import { neededReleases } from './needed-releases.ts'
 import { blockers, gateRule, partTable, rotationRule, rotationSummary, stepTable } from './report.ts'
 import { Results } from './results.ts'
 import { allowedMinutes, oldestFirst, rotationSteps, rotationWidth, turns } from './rotation.ts'
@@ -32,8 +30,7 @@ function printNeeds(steps: readonly Step[], { filesOf }: Inputs): undefined {
   const files = new Set(steps.filter(isLong).flatMap((step) => [...filesOf(step)]))
   const tests = [...files].filter((file) => /\.long\.ts$|(^|\/)test\/.*\.ts$/.test(file))
   const sources = tests.map((file) => readFileSync(join(root, file), 'utf8'))
-  const versions = releases.map(({ version }) => version)
-  for (const version of neededReleases(sources, versions)) console.log(`release=${version}`)
+  if (sources.some((source) => source.includes('await releaseExecutable()'))) console.log('last-release')
   if (uses('test/conformance/run.ts')) console.log('kubernetes')
   if (uses('test/clients/opentofu.long.ts')) console.log('micromamba')
   if (uses('test/clients/clients.long.ts') || uses('test/outside/keycloak-server.ts')) console.log('java-and-python')

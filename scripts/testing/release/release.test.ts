@@ -9,7 +9,6 @@ import { allParts, longParts, root } from '../parts.ts'
 import { variablesIn } from './environment.ts'
 import { gateMinutes, gateParts, selectParts } from './gate.ts'
 import { readInputs, resultsFile } from './inputs.ts'
-import { neededReleases } from './needed-releases.ts'
 import { blockers, gateRule, rotationRule, stepTable } from './report.ts'
 import { type Result, Results } from './results.ts'
 import { rotationMinutes, rotationSteps, turns } from './rotation.ts'
@@ -216,16 +215,4 @@ test('an interruption keeps the passes of the finished steps', async () => {
   expect(stepTable(steps, gateRule, contextOf(steps))).toMatch(
     /finished +passed.*\nrunning +no pass.*\ninterrupting +no pass/,
   )
-})
-
-test.each<[string[], string[]]>([
-  [['commitExecutable(commit)', 'export function releaseExecutable(version: string)'], []],
-  [['releaseExecutable()'], ['0.3.0']],
-  [
-    ["releaseExecutable('0.2.0')", "releaseExecutable('0.1.0'), releaseExecutable('0.2.0')"],
-    ['0.1.0', '0.2.0'],
-  ],
-  [['releaseExecutable(version)'], ['0.1.0', '0.2.0', '0.3.0']],
-])('a run of %j builds the releases %j first', (sources, needed) => {
-  expect(neededReleases(sources, ['0.1.0', '0.2.0', '0.3.0'])).toEqual(needed)
 })

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import { leaderOf } from '../../lab/leader.ts'
+import { releaseExecutable } from '../../lab/other-release.ts'
 import type { Server } from '../../lab/server.ts'
 import { SiteCluster } from '../../lab/sites/site-cluster.ts'
 import { until, untilEqual } from '../../lab/until.ts'
@@ -69,7 +70,9 @@ const restarts = async () =>
   Promise.all(peers.map((peer) => peer.kubectl(['get', 'pod', peer.name, '-o', 'jsonpath={..restartCount}'])))
 
 beforeAll(async () => {
-  cluster = await SiteCluster.open('rotation', { nodes: 4, diskMb: 1200, acceptsOldNodes: true })
+  cluster = await SiteCluster.open('rotation', { nodes: 4, diskMb: 1200 })
+  // Only a cluster that once had unencrypted Secrets can erase its history.
+  await cluster.servers[0]!.foundWith(await releaseExecutable(), ['--disable-secrets-encryption'])
   await cluster.start()
   const { voters } = (await cluster.servers[0]!.status())!.quorum!
   peers = cluster.servers.filter(({ name }) => voters.includes(name))

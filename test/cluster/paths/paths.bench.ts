@@ -8,7 +8,6 @@
  * - `idle`: the traffic of an idle site. It takes an hour, and runs only if it is named.
  */
 import { parseArgs } from 'node:util'
-import { releaseExecutable } from '../../lab/other-release.ts'
 import { changeToLte, compareThroughput, type Help, idleTraffic, shrinkMtu } from './scenes.ts'
 
 const { values, positionals } = parseArgs({
@@ -18,15 +17,13 @@ const { values, positionals } = parseArgs({
     repeats: { type: 'string', default: '20' },
     // Transfers behind each kind of NAT.
     rounds: { type: 'string', default: '7' },
-    // The release whose plain tunnel is measured too, or `none`.
-    release: { type: 'string', default: '0.3.0' },
     // Of `idle`.
     minutes: { type: 'string', default: '60' },
     'churn-seconds': { type: 'string', default: '180' },
   },
 })
 
-function positive(flag: Exclude<keyof typeof values, 'release'>): number {
+function positive(flag: keyof typeof values): number {
   if (Number(values[flag]) > 0) return Number(values[flag])
   throw new Error(`--${flag} must be a positive number`)
 }
@@ -43,11 +40,7 @@ const scenes: Record<string, () => Promise<string[]>> = {
   'lte-rendezvous': () => lte('rendezvous'),
   'lte-ipv6': () => lte('ipv6'),
   'lte-dht': () => lte('dht'),
-  throughput: async () =>
-    compareThroughput(
-      positive('rounds'),
-      values.release === 'none' ? undefined : await releaseExecutable(values.release),
-    ),
+  throughput: () => compareThroughput(positive('rounds')),
   mtu: shrinkMtu,
   idle: () => idleTraffic(positive('minutes'), positive('churn-seconds')),
 }

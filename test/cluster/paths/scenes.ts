@@ -65,34 +65,26 @@ async function throughput(pods: FamilyPods, from: Server, to: Server): Promise<n
   return JSON.parse(await output([...(await insidePod(pods, from)), ...client])).end.sum_received.bits_per_second / 1e6
 }
 
-/** Pods behind each kind of NAT send to a pod behind plain NAT, in turns. `earlier` is another build to compare with. */
-export async function compareThroughput(rounds: number, earlier: string | undefined): Promise<string[]> {
+/** Pods behind each kind of NAT send to a pod behind plain NAT, in turns. */
+export async function compareThroughput(rounds: number): Promise<string[]> {
   if (Bun.which('iperf3') === null) throw new Error('this scene needs iperf3: apt-get install iperf3')
-  await using clusters = new AsyncDisposableStack()
-  const senders: { name: string; pods: FamilyPods; from: Server; to: Server; rates: number[] }[] = []
-  for (const executable of earlier === undefined ? [undefined] : [undefined, earlier]) {
-    const cluster = clusters.use(await InternetCluster.open(executable ? 'rate-old' : 'rate'))
-    const kinds = executable ? (['plain'] as const) : (['plain', 'port-changing', 'random', 'tracking'] as const)
-    for (const kind of ['plain', ...kinds] as const) await cluster.add(kind, { executable })
-    await cluster.form()
-    const [to, ...others] = cluster.servers as [Server, ...Server[]]
-    const pods = await FamilyPods.deploy(to, 'rate')
-    for (const [index, from] of others.entries())
-      senders.push({ name: executable ? 'earlier plain' : kinds[index]!, pods, from, to, rates: [] })
-  }
-  await Promise.all(senders.map(({ from, to }) => settledPath(from, to, isDirect, 30_000)))
+  await using cluster = await InternetCluster.open('rate')
+  const kinds = ['plain', 'port-changing', 'random', 'tracking'] as const
+  for (const kind of ['plain', ...kinds] as const) await cluster.add(kind)
+  await cluster.form()
+  const [to, ...others] = cluster.servers as [Server, ...Server[]]
+  const pods = await FamilyPods.deploy(to, 'rate')
+  const senders = others.map((from, index) => ({ name: kinds[index]!, from, rates: [] as number[] }))
+  await Promise.all(senders.map(({ from }) => settledPath(from, to, isDirect, 30_000)))
   for (let round = 0; round < rounds; round++)
-    for (const { pods, from, to, rates } of round % 2 ? senders.toReversed() : senders)
+    for (const { from, rates } of round % 2 ? senders.toReversed() : senders)
       rates.push(await throughput(pods, from, to))
   const figures: string[] = []
-  const references = senders.filter(({ name }) => name.endsWith('plain'))
-  for (const { name, from, to, rates } of senders) {
+  for (const { name, from, rates } of senders) {
     const { link, pods } = await pathOf(from, to)
     console.log(`${name}: link ${link}, pods ${pods}, Mbit/s ${rates.map(Math.round).join(' ')}`)
-    for (const reference of references.filter((other) => other.name !== name && name !== 'earlier plain')) {
-      const ratios = rates.map((rate, round) => rate / reference.rates[round]!)
-      figures.push(`${name} to ${reference.name} ${quantile(ratios, 0.5).toFixed(2)}`)
-    }
+    const ratios = rates.map((rate, round) => rate / senders[0]!.rates[round]!)
+    if (name !== 'plain') figures.push(`${name} to plain ${quantile(ratios, 0.5).toFixed(2)}`)
   }
   return figures
 }

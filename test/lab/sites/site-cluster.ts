@@ -38,8 +38,6 @@ export interface SiteClusterOptions {
   diskMb?: number
   /** More flags of `skein start`. */
   flags?: string[]
-  /** Creates the cluster at a feature level that nodes of earlier releases can join. */
-  acceptsOldNodes?: boolean
   /** Keeps the first server as the only voter. */
   voters?: 1
   /** Makes every wait throw. */
@@ -102,7 +100,7 @@ export class SiteCluster {
   /** Starts the first server and joins the others, a few at a time. Only the first server gets a kubeconfig. */
   async start(joined?: (server: Server) => unknown): Promise<void> {
     const [first, ...waiting] = this.servers as [Server, ...Server[]]
-    await first.up(this.#options.acceptsOldNodes ? ['--disable-secrets-encryption'] : [])
+    await first.up()
     if (this.#options.voters) await first.ask('node', 'voters', '1')
     const token = await first.token('--uses', String(this.servers.length))
     const joinNext = async () => {

@@ -11,10 +11,8 @@ import { askAdmin } from '../../../agent/framework/admin-socket/client.ts'
 import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { release } from '../../../agent/framework/release.ts'
 import { findAppended } from '../../../agent/payload/appended.ts'
-import releases from '../../../scripts/releases.json'
 import { createSigningKey, signRelease } from '../../fixtures/signed-release.ts'
 import { builtExecutable } from '../lab.ts'
-import { releaseExecutable } from '../other-release.ts'
 import { manifest } from '../script-pod.ts'
 import type { Server } from '../server.ts'
 import type { SiteCluster } from './site-cluster.ts'
@@ -72,17 +70,6 @@ export class UpgradeScene {
 
   start(path: string, ...flags: string[]): Promise<string> {
     return this.first.ask('upgrade', path, '--detach', '--min-healthy', '30s', ...flags)
-  }
-
-  /** Rolls out each release after `from` in turn, and confirms none. Returns the path of the last executable. */
-  async upgradeToLastRelease(from: string): Promise<string> {
-    let path = ''
-    for (const { version } of releases.filter((listed) => Bun.semver.order(listed.version, from) > 0)) {
-      path = await this.release(version, { executable: await releaseExecutable(version), version })
-      await this.start(path)
-      await this.until('Upgraded')
-    }
-    return path
   }
 
   /** Throws if the rollout fails instead. */

@@ -3,7 +3,7 @@
  * docs/internals/benchmarks.md has the method.
  *
  *   --executable FILE  measure this executable instead of dist/skein
- *   --before FILE      the executable to compare with, or the version of a release. Default: 0.5.0
+ *   --before FILE      the executable to compare with. Default: the last release
  *   --only SIDE        run only `this` or `before`. By default, both run at the same time.
  *   --mirror           real hosts, a mirrored database, fewer clients, and reboots without a drain. Runs only this side.
  *   --events LIST      in this order, some of rollout,upgrade,crash,link,reboots,cable,power,blackout,replacement
@@ -25,7 +25,7 @@ import { eventTables, headlineTable, lastLine, playLines, type Side, yearTables 
 const { values } = parseArgs({
   options: {
     executable: { type: 'string', default: builtExecutable },
-    before: { type: 'string', default: '0.5.0' },
+    before: { type: 'string' },
     only: { type: 'string' },
     mirror: { type: 'boolean' },
     events: { type: 'string' },
@@ -51,7 +51,7 @@ const fileOf = (side: string): string => join(values.out!, `${side}.json`)
 
 async function executableOf(side: string): Promise<string> {
   if (side === 'this') return resolve(values.executable)
-  return /^\d+\.\d+\.\d+$/.test(values.before) ? releaseExecutable(values.before) : resolve(values.before)
+  return values.before === undefined ? await releaseExecutable() : resolve(values.before)
 }
 
 /** After a failure, the side has only the events that were completed. */

@@ -1,6 +1,6 @@
-/** Volumes and backups that release 0.3.0 has written. The tests build on each other. */
+/** Volumes and backups that the last release has written. The tests build on each other. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { copyFile, mkdir, rm } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { builtExecutable } from '../lab/lab.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
@@ -18,7 +18,7 @@ const flags = () => ['--snapshots', destination()]
 const key = () => ['--recovery-key-file', join(n1.directory, 'recovery-key')]
 
 beforeAll(async () => {
-  cluster = await SiteCluster.open('vol03', { nodes: 2, perSite: 2, executable: await releaseExecutable('0.3.0') })
+  cluster = await SiteCluster.open('vollast', { nodes: 2, perSite: 2, executable: await releaseExecutable() })
   ;[n1, n2] = cluster.servers as [Server, Server]
   await mkdir(destination())
   await n1.up([...flags(), ...key()])
@@ -28,15 +28,14 @@ beforeAll(async () => {
   await append('b', 'image', n2)
   await append('x', 'folder', n2)
   await n1.ask('volumes', 'backup')
-  await n1.ask('snapshot', 'save', join(n1.directory, 'snapshot'))
+  await n1.ask('backup', 'save', join(n1.directory, 'snapshot'))
 }, 1_800_000)
 
 afterAll(() => cluster?.close())
 
 async function upgrade(server: Server, flags?: string[]): Promise<void> {
   await server.end('SIGKILL')
-  await rm(server.executable)
-  await copyFile(builtExecutable, server.executable)
+  await server.install(builtExecutable)
   await server.up(flags)
 }
 
@@ -53,7 +52,7 @@ test('the snapshot and the backups restore after the loss of all disks', async (
   for (const server of [n2, n1]) await server.powerOff()
   await n1.uninstall('--state')
   await rm(join(n1.dataDirectory, 'worker/storage'), { recursive: true })
-  await n1.ask('snapshot', 'restore', join(n1.directory, 'snapshot'), '--name', n1.name, ...key())
+  await n1.ask('backup', 'restore', join(n1.directory, 'snapshot'), '--name', n1.name, ...key())
   await n1.up(flags())
   await n1.ask('node', 'remove', n2.name, '--drain', '--force', '--timeout', '1s')
   await n1.ask('backup', 'verify')
