@@ -27,9 +27,6 @@ export function traefikPage(): string[] {
       'The TLSOption `default` applies to its own namespace. In `kube-system` it applies to all.',
       "A certificate is used only for the hosts of the object that names its Secret. Other hosts get Skein's default certificate.",
     ),
-    '## Upgrades',
-    'Nodes of earlier releases ignore IngressRoutes, and close an Ingress that names Middlewares. While such a node runs the proxy, upgraded nodes\n' +
-      'refuse to store an IngressRoute that has Middlewares or TLS options. If an IngressRoute exists anyway, `skein status` shows `ingress-proxy-outdated`.',
     '## Annotations',
     'These names follow the prefix `traefik.ingress.kubernetes.io/`. Those with `router` belong on an Ingress, and those with `service` on a Service.\n' +
       'An Ingress with a `tls` section redirects to HTTPS, unless it has Middlewares.',

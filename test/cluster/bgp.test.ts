@@ -17,8 +17,7 @@ let router: Router
 beforeAll(async () => {
   lab = await Lab.forTest('bgp')
   site = await RoutedSite.create(lab, 1)
-  // The cluster starts at a low feature level, so that BGP has to raise it.
-  await site.first.up(['--disable-secrets-encryption'])
+  await site.first.up()
   router = await startBird(site.routerOptions(false))
   await site.first.ask('pool', 'add', 'routed', '203.0.113.0/24')
   const stdin = manifest(tellingPods('web'), balanced('web', 'web', address, { externalTrafficPolicy: 'Local' }))
@@ -52,7 +51,6 @@ test('a client behind the router reaches a Service and a pod', async () => {
     /s1 +established/,
   )
   const metrics = await site.first.kubectl(['get', '--raw', '/metrics'])
-  expect(metrics).toContain('skein_feature_level 7')
   expect(metrics).toContain('skein_bgp_session_up{peer="router"} 1')
 })
 

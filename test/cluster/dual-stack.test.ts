@@ -17,8 +17,7 @@ beforeAll(async () => {
   peer = await lab.networkServer('peer', router, 1, 2, equipment)
   edge = await lab.networkServer('edge', router, 1, 3, equipment)
   await edge.host.output(['sysctl', '-qw', 'net.ipv6.conf.all.disable_ipv6=1'])
-  // The cluster starts at a low feature level, so that IPv6 has to raise it.
-  await peer.up(['--disable-secrets-encryption'])
+  await peer.up()
   await edge.start(['--join', await peer.token('--edge')])
   await edge.ready()
 }, 300_000)
@@ -41,7 +40,6 @@ test('a full peer and an edge node on an IPv4 network gain IPv6 by one command',
   expect(await peer.ask('ipv6', 'enable', '--cluster-cidr', 'fd77::/56')).toMatch(
     /edge +ready +10.42.1.0.24, fd77:0:0:1::/,
   )
-  expect(await peer.kubectl(['get', '--raw', '/metrics'])).toContain('skein_feature_level 7')
   expect(await peer.ask('ipv6', 'enable')).toContain('has IPv6 already')
   const pods = await FamilyPods.deploy(peer, 'web')
   expect(pods.on(edge).status!.hostIPs).toEqual([{ ip: '10.44.0.2' }, { ip: 'fd10:44::2' }])
