@@ -30,7 +30,7 @@ const { client } = cluster
 const api = client.resource(customresourcedefinitions)
 const schemaOf = (crd: ReturnType<typeof crdOf>) => crd.spec.versions[0]!.schema!.openAPIV3Schema!.description
 
-test('the leader updates the CRDs that release 0.3.0 created without a revision, and creates no unused one', async () => {
+test('the leader updates the CRDs that an earlier release created without a revision, and creates no unused one', async () => {
   for (const ref of [own, borrowed]) {
     const { metadata } = await client
       .as('system:skein-addresses')

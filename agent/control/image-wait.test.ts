@@ -1,7 +1,7 @@
 /** The real controllers and the nodes' real prefetchers. Containers and the registry are simulated. */
 import { afterEach, beforeEach, describe, expect, test } from 'bun:test'
 import { createInformer } from '../../api/client/reflector.ts'
-import { capabilitiesAnnotation, updatePullsEntry } from '../../api/object/capabilities.ts'
+import { edgeLabel } from '../../api/object/edge-node.ts'
 import type { ResourceRef } from '../../api/object/resource-ref.ts'
 import { bindingLabels, siteLabel } from '../../api/object/site.ts'
 import {
@@ -30,14 +30,8 @@ let pulls: string[]
 let secretNames: string[]
 let stopWatch: () => void
 
-const publish = (text: string, node = 'node-0') =>
-  cluster.client
-    .resource(nodes)
-    .patch(
-      node,
-      { metadata: { labels: { [siteLabel]: 'shop' }, annotations: { [capabilitiesAnnotation]: text } } },
-      merge,
-    )
+const label = (node: string, labels: Record<string, string>) =>
+  cluster.client.resource(nodes).patch(node, { metadata: { labels } }, merge)
 
 /** Its standby, node-1, never answers. */
 beforeEach(async () => {
@@ -48,7 +42,7 @@ beforeEach(async () => {
     spec!.containers[0]!.image === 'broken:1' ? 'pend' : 'run'
   cluster = await SimulatedCluster.start({ nodes: 2, clock: time, fateOf })
   const { client } = cluster
-  await publish(updatePullsEntry)
+  await label('node-0', { [siteLabel]: 'shop' })
   await client
     .resource(nodes)
     .patch('node-1', { metadata: { labels: { [siteLabel]: 'shop' } }, spec: { unschedulable: true } }, merge)
@@ -147,7 +141,6 @@ describe.each([statefulsets, deployments] as ResourceRef<Deployment>[])('$kind',
 
   test('a failover during the wait starts the old version, and a node that does not answer keeps it', async () => {
     await create()
-    await publish(updatePullsEntry, 'node-1')
     await update(specOf('app:2'))
     await untilFailure()
     const cordon = (name: string, unschedulable: boolean) =>
@@ -189,14 +182,11 @@ describe.each([statefulsets, deployments] as ResourceRef<Deployment>[])('$kind',
     expect(await untilFailure()).toContain('cannot pull app:1')
   })
 
-  test.each(['an unprotected namespace', 'a node of release 0.5.0', 'a broken pod'])(
-    '%s does not wait',
-    async (kind) => {
-      if (kind.includes('0.5.0')) await publish('failover=ok')
-      await create(kind.includes('broken') ? 'broken:1' : 'app:1', kind.includes('unprotected') ? 'default' : 'till')
-      await update(specOf('app:2'))
-      await untilPods('app:2')
-      expect(pulls).toEqual([])
-    },
-  )
+  test.each(['an unprotected namespace', 'an edge node', 'a broken pod'])('%s does not wait', async (kind) => {
+    if (kind.includes('edge')) await label('node-0', { [edgeLabel]: 'true' })
+    await create(kind.includes('broken') ? 'broken:1' : 'app:1', kind.includes('unprotected') ? 'default' : 'till')
+    await update(specOf('app:2'))
+    await untilPods('app:2')
+    expect(pulls).toEqual([])
+  })
 })

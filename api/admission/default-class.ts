@@ -67,7 +67,7 @@ function protect(view: ClusterView, object: ApiObject): void {
   object.metadata.annotations = { ...object.metadata.annotations, [classDefaultedAnnotation]: 'true' }
 }
 
-/** The class is permanent, so it depends neither on the site's present servers nor on the feature level. */
+/** The class is permanent, so it does not depend on the site's present servers. */
 function canProtect(view: ClusterView, { metadata, spec = {} }: PersistentVolumeClaim): boolean {
   const site = boundSiteOf(view.get(namespaces, '', metadata?.namespace ?? '')?.object)
   const isEphemeral = metadata?.ownerReferences?.some(({ kind, controller }) => kind === 'Pod' && controller)

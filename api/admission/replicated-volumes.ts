@@ -68,7 +68,7 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
   // The schema reports missing fields.
   if (!spec || !status) return undefined
   if (spec.mode !== before.spec.mode) return "a Volume's mode cannot change: clone its PVC into the other class"
-  // Skein adds the field only to a `copied` volume, and only after it has raised the feature level.
+  // Skein adds the field only to a `copied` volume.
   if (spec.prefersMirror && before.spec.prefersMirror === undefined)
     return 'spec.prefersMirror cannot be added to a Volume: run skein protect to turn its copy into a mirror'
   if (spec.share?.slot !== before.spec.share?.slot)

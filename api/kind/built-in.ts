@@ -26,7 +26,7 @@ const virtual = new Set([
 const storedAs: Record<string, ResourceDefinition['storage']> = {
   'events.k8s.io/events': { group: '', version: 'v1' },
   'autoscaling/horizontalpodautoscalers': { group: 'autoscaling', version: 'v2' },
-  // Nodes of earlier releases know no other.
+  // Existing objects are stored in this version.
   'certificates.k8s.io/clustertrustbundles': { group: 'certificates.k8s.io', version: 'v1beta1' },
   'certificates.k8s.io/podcertificaterequests': { group: 'certificates.k8s.io', version: 'v1beta1' },
 }

@@ -8,8 +8,8 @@ const keptMs = 7 * 24 * 3600_000
 const keyOf = (uid: string | undefined) => `requesters/${uid}`
 
 /**
- * Written beside a request for a certificate by the server that knows who asks. Nodes of earlier releases store what the request says
- * of that itself, and write no such key; nor can any client.
+ * Written beside a request for a certificate by the server that knows who asks. An earlier release stored what the request says
+ * of that itself, and wrote no such key. No client can write one.
  */
 export const proveRequester: NonNullable<Strategy['allocate']> = (object, current, draft) => {
   if (!object) draft.changes.push({ key: keyOf(current?.metadata.uid), value: null })

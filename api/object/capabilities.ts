@@ -5,30 +5,29 @@ import type { KubernetesObject } from './object.ts'
 /** On a Node, written by that node: `NAME=ok`, `NAME=failed` or `NAME=disabled` for each capability of its role, separated by commas. */
 export const capabilitiesAnnotation = 'skein.local/capabilities'
 
-/** The features on which other nodes rely, and which edge nodes run them. `published`: not those of release 0.3.0. */
+/** The features on which other nodes rely, and whether edge nodes run them. */
 const onEdgeNodes = {
-  autonomy: 'none',
-  'backup-volumes': 'published',
-  failover: 'published',
-  ingress: 'all',
-  'load-balancer': 'published',
-  'volume-holder': 'none',
+  autonomy: false,
+  'backup-volumes': true,
+  failover: true,
+  ingress: true,
+  'load-balancer': true,
+  'volume-holder': false,
 } as const
 
 export type Capability = keyof typeof onEdgeNodes
 export const capabilities = Object.keys(onEdgeNodes) as Capability[]
 
 /** Why a node lacks a capability. `failed` includes a feature that is disabled or waits for a failed one. */
-export type Lack = 'role' | 'release' | 'failed'
+export type Lack = 'role' | 'starting' | 'failed'
 
 /** Undefined if the node has the capability. It may still be unreachable. */
 export function lackOf(node: KubernetesObject, capability: Capability): Lack | undefined {
-  const rule = isEdgeNode(node) ? onEdgeNodes[capability] : 'all'
-  if (rule === 'none') return 'role'
-  const entries = `,${publishedText(node)},`
+  if (isEdgeNode(node) && !onEdgeNodes[capability]) return 'role'
+  const entries = `,${node.metadata?.annotations?.[capabilitiesAnnotation] ?? ''},`
   if (entries.includes(`,${capability}=ok,`)) return undefined
   if (entries.includes(`,${capability}=`)) return 'failed'
-  return rule === 'all' ? undefined : 'release'
+  return isEdgeNode(node) ? 'starting' : undefined
 }
 
 export const hasCapability = (node: KubernetesObject, capability: Capability): boolean =>
@@ -39,17 +38,14 @@ export function lackText(node: KubernetesObject, capability: Capability): string
   const [lack, name] = [lackOf(node, capability), node.metadata?.name]
   const texts: Record<Lack, string> = {
     role: `${name} is an edge node`,
-    release: `the edge node ${name} needs an upgrade, or is starting for the first time`,
+    starting: `the edge node ${name} is starting for the first time`,
     failed: `the feature ${capability} is down on ${name} (see skein status there)`,
   }
   return lack && texts[lack]
 }
 
-/** The entry of a full peer that pulls an update's images when a controller waits for them. Release 0.5.0 does not. */
+/** Every full peer publishes this entry. Without it, a leader of release 0.6.0 does not wait for the images of an update. */
 export const updatePullsEntry = 'update-pulls=ok'
-
-export const pullsBeforeUpdates = (node: KubernetesObject): boolean =>
-  publishedText(node).split(',').includes(updatePullsEntry)
 
 /** The reason of the Ready condition, which is False, while a node runs with `--disable-worker`. */
 export const workerDisabledReason = 'WorkerDisabled'
@@ -67,12 +63,6 @@ function readyOf({ status }: WithStatus): { status?: string; reason?: string } |
 export const isWorkerDisabled = (node: WithStatus): boolean => readyOf(node)?.reason === workerDisabledReason
 export const isShuttingDown = (node: WithStatus): boolean => readyOf(node)?.reason === shuttingDownReason
 export const staysOn = (node: WithStatus): boolean => readyOf(node)?.status === 'True' && !isShuttingDown(node)
-
-/** After a rollback, release 0.3.0 leaves the annotation behind, but rewrites its host report without this field. */
-function publishedText({ metadata }: KubernetesObject): string {
-  const { [capabilitiesAnnotation]: text = '', 'skein.local/host': report } = metadata?.annotations ?? {}
-  return report === undefined || report.includes('"publishesCapabilities":true') ? text : ''
-}
 
 /** On a Node: those of its flags that should be the same on all nodes, such as `encrypt=always,disable=traefik`. */
 export const sharedFlagsAnnotation = 'skein.local/shared-flags'

@@ -10,7 +10,7 @@ export const ingressNamespacesAnnotation = 'skein.local/ingress-namespaces'
 export const mirrorNamespacesAnnotation = 'skein.local/mirror-namespaces'
 /**
  * On a Node: the edge nodes among its neighbours that are silent. Edge nodes write it too, so it is kept apart from the
- * reports about full peers, which fencing, branches and earlier releases trust.
+ * reports about full peers, which fencing and branches trust.
  */
 export const silentEdgesAnnotation = 'skein.local/silent-edge-nodes'
 

@@ -15,8 +15,6 @@ export interface SiteSpec {
   lost?: boolean
   /** IPv4 addresses on the site's network. A node that gets an ARP reply from one knows that its own cable works. */
   arpTargets?: string[]
-  /** The earlier name of `arpTargets`. It is unrelated to `witness`. */
-  witnesses?: string[]
   /** One of two servers continues alone if it reaches the router but not its partner. If both do, both write. */
   tieBreaker?: 'router'
   /** `KEY@HOST:PORT` of the witness that decides which of two servers continues alone. It overrides `tieBreaker`. */
@@ -40,8 +38,6 @@ export interface Site extends KubernetesObject {
   spec?: SiteSpec
   status?: SiteStatus
 }
-
-export const arpTargetsOf = (site: Site | undefined): string[] => site?.spec?.arpTargets ?? site?.spec?.witnesses ?? []
 
 export const defaultLostAfter = '72h'
 

@@ -33,7 +33,7 @@ export type VolumeSource =
 export interface VolumeSpec {
   /** Never changes. `modeOf` gives the mode in effect. */
   mode: VolumeMode
-  /** Of a `copied` volume: a mirror takes the place of its first copy whenever the servers allow it. Needs feature level 10. */
+  /** Of a `copied` volume: a mirror takes the place of its first copy whenever the servers allow it. */
   prefersMirror?: boolean
   /** A new value lets the primary restart the volume's pods once, if it needs that to add DRBD. */
   mirrorRequest?: string
@@ -41,7 +41,7 @@ export interface VolumeSpec {
   mirrorSlot?: number
   /** The PVC asked for access from several nodes when the volume was created. */
   prefersShare?: boolean
-  /** Pods use the volume through a file server on its primary. The slot is unique, and gives the port. Needs feature level 11. */
+  /** Pods use the volume through a file server on its primary. The slot is unique, and gives the port. */
   share?: { slot: number }
   sizeBytes: number
   claim: { namespace: string; name: string; uid: string }
@@ -230,10 +230,7 @@ export function imageBytesFor(sizeBytes: number): number {
 /** The built-in StorageClass with a replica and automatic failover. It is the default in bound namespaces. */
 export const protectedClassName = 'skein-protected'
 
-/**
- * On a `copied` StorageClass, with the value `true`: a new volume is `mirrored` if its servers support that. It is not a
- * parameter, because release 0.3.0 refuses a class with an unknown parameter.
- */
+/** On a `copied` StorageClass, with the value `true`: a new volume is `mirrored` if its servers support that. */
 export const preferMirrorAnnotation = 'skein.local/prefer-mirror'
 
 /** On a PVC. `true` shares an existing volume between nodes, and `false` keeps a new volume from being shared. */

@@ -17,7 +17,7 @@ export interface KubeconfigRequest {
   lifetimeMs: number
   /** Puts the cluster's name into the names of the user's entry and of the site's context, so that they survive merging. */
   qualifiesNames?: boolean
-  /** Data for other programs, which kubectl ignores. It is in the user's entry, and at the top level for release 0.4.0. */
+  /** Data for other programs, which kubectl ignores. It is in the user's entry, and at the top level, where a renewal by release 0.6.0 reads it. */
   extensions?: { name: string; extension: object }[]
   /** Records the new client certificate. */
   record(certificatePem: string): Promise<void>

@@ -1,5 +1,5 @@
 /** In a bound namespace, an update that stops a pod before it starts the successor first waits for the successor's images. */
-import { pullsBeforeUpdates } from '../../../api/object/capabilities.ts'
+import { isEdgeNode } from '../../../api/object/edge-node.ts'
 import { boundSiteOf, siteOf } from '../../../api/object/site.ts'
 import { timestamp } from '../../../api/object/time.ts'
 import { namespaces, nodes } from '../../../api/schema/generated/resources.ts'
@@ -65,8 +65,7 @@ export function imageWait(
   if (site === undefined || workload.spec?.replicas === 0 || isDeleting(workload)) return undefined
   if (!mayNeedPull(before, workload.spec!.template.spec!)) return undefined
   const nodeOf = (pod: Pod): Node | undefined => informers.of(nodes).get(pod.spec?.nodeName ?? '')
-  const canAnswer = (pod: Pod) =>
-    siteOf(nodeOf(pod)) === site && pullsBeforeUpdates(nodeOf(pod)!) && hasImagesOf(before, pod)
+  const canAnswer = (pod: Pod) => siteOf(nodeOf(pod)) === site && !isEdgeNode(nodeOf(pod)!) && hasImagesOf(before, pod)
   const known = nextImagesOf(workload)
   // A wait outlasts a restart or a failover. An update of a workload that is already down does not begin to wait.
   const isWaiting = known !== undefined && workload.status?.observedGeneration === workload.metadata?.generation

@@ -9,7 +9,7 @@ import type { ResourceRef } from './types.ts'
 
 /** Label of pods with the name (StatefulSet) or hash (DaemonSet) of the revision they were made of. */
 export const revisionHashLabel = 'controller-revision-hash'
-/** Label of revisions. Those of a DaemonSet have that of its pods beside it; nodes of earlier releases read this one alone. */
+/** Label of revisions. Those of a DaemonSet have that of its pods beside it. */
 const hashLabel = 'controller.kubernetes.io/hash'
 
 /**

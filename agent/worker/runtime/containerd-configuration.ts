@@ -1,4 +1,3 @@
-import { basename, dirname } from 'node:path'
 import type { RegistryDirectories } from '../oci/registry.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
@@ -49,8 +48,6 @@ const disabledPlugins = [
  * - `imports` defaults to /etc/containerd/conf.d, which belongs to the host's own containerd.
  * - At its start, containerd kills the containers of a shim that does not respond in time. A busy node can exceed the
  *   default of 5 s.
- * - The socket's path has a redundant `./`. Release 0.5.0 kills a shim whose first pod is gone, but only if the shim's
- *   command line has the plain path. Shared shims therefore survive a rollback.
  * - Pulled images are synced to disk, because a power failure would otherwise leave images with empty files.
  * - Pulls bypass the transfer service, which cannot discard unpacked layers.
  * - containerd would sample every container's CPU usage each second. With a period that never ends, it computes rates
@@ -75,7 +72,7 @@ disabled_plugins = ${JSON.stringify(disabledPlugins)}
 [timeouts]
   "io.containerd.timeout.shim.load" = "30s"
 [grpc]
-  address = ${quote(`${dirname(paths.socket)}/./${basename(paths.socket)}`)}
+  address = ${quote(paths.socket)}
 [ttrpc]
   address = ${quote(`${paths.socket}.ttrpc`)}
 [debug]

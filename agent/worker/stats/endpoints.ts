@@ -89,7 +89,7 @@ export class StatsEndpoints {
         return JSON.stringify(statsSummary(parts.nodeName, await node(), pods))
       }
       default:
-        throw new Error(`this node has no endpoint /${path}: it may run an older release`)
+        throw new Error(`this node has no endpoint /${path}`)
     }
   }
 }

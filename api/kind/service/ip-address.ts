@@ -56,7 +56,7 @@ export function exchangeIpAddress(
   const key = objectKey(ipaddresses, '', after)
   const { metadata, ...rest } = ipAddressOf(after, service)
   const made = { ...metadata, uid: crypto.randomUUID(), creationTimestamp: timestamp(view.nowMs) }
-  // Replace any object that was left behind when an older node deleted its Service.
+  // Replace any object that was left behind when an earlier release deleted its Service.
   draft.preconditions.push({ key, revision: view.get(ipaddresses, '', after)?.revision ?? 0 })
   draft.changes.push({ key, value: storedBytes({ ...rest, metadata: made } as ApiObject) })
 }

@@ -19,7 +19,7 @@ export interface ClusterStates {
 
 export const stateText = (state: ServerState): string => state.replaceAll('-', ' ')
 
-/** One line about a server or site, or no line if it is up. Release 0.4.0 reports no status. */
+/** One line about a server or site, or no line if it is up. */
 export function statusLines(name: string, status: ServerStatus | undefined): string[] {
   if (status === undefined || status.state === 'up') return []
   const since = status.since ? ` since ${status.since.slice(0, 16).replace('T', ' ')} UTC` : ''

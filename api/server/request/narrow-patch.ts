@@ -1,6 +1,6 @@
 /**
  * RBAC verbs that allow one fixed patch. The verb `patch` would let an operator relabel a Node or replace a workload's image,
- * which leads to root. A node of an earlier release does not know these verbs, and so refuses the request.
+ * which leads to root.
  */
 import type { Authorizer } from '../../auth/authorizer.ts'
 import { forbidden } from '../../object/status.ts'

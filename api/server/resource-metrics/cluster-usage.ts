@@ -85,7 +85,7 @@ export class ClusterUsage {
       heard.atMs = this.#clock.monotonicMs()
       heard.isLate = false
     } catch {
-      // It is away, has no runtime yet, or is an older release: then it has no figures, and its Node says the rest.
+      // It is away or has no runtime yet: then it has no figures, and its Node says the rest.
     }
   }
 

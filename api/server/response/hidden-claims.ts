@@ -6,7 +6,7 @@ import type { Call } from '../request/call.ts'
 /**
  * The Kubernetes provider of Terraform and OpenTofu plans to remove every annotation that its configuration lacks, except
  * those of kubernetes.io. Admission restores the claim records on each write, so the plan would never be empty. The records
- * cannot be renamed while nodes of 0.3.0 read them, and are therefore left out of the objects that the provider gets.
+ * are stored under these names, and are therefore left out of the objects that the provider gets.
  * Its typed resources and `kubernetes_manifest` have different user agents.
  */
 export const hidesClaims = ({ request }: Call): boolean =>

@@ -19,8 +19,7 @@ const longestLifeMs = 365 * dayMs
 const shortestLifeMs = 10 * 60_000
 const unproven = {
   reason: 'RequesterUnknown',
-  message:
-    'created through a node of an earlier release, which does not verify the requester: create the request again',
+  message: 'its requester was not verified: create the request again',
 }
 /** Timers of JavaScript end early beyond 24 days; requests are looked at again once a day. */
 const longestWaitMs = dayMs

@@ -16,7 +16,7 @@ export const builtInSigners: Record<string, Rule | undefined> = {
 const ofClients = new Set(['digital signature', 'key encipherment', 'client auth'])
 
 function wrongClient({ organizations }: RequestedSubject, usages: readonly string[]): string | undefined {
-  // Admission refuses such a request; nodes of earlier releases took it, and anybody's approval.
+  // Admission refuses such a request; an earlier release stored it, with anybody's approval.
   if (organizations.includes('system:masters'))
     return 'the group system:masters cannot be granted by certificate requests'
   const other = usages.find((usage) => !ofClients.has(usage))

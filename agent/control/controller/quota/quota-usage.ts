@@ -20,7 +20,7 @@ import type { ResourceRef } from '../../object/types.ts'
 
 /** What ends together is counted once. */
 const freedDelayMs = 10
-/** Admission charged for what is new. Only a node of an older release did not: that may be seen a little later. */
+/** Admission has already charged for most new objects, so counting them is not urgent. */
 const addedDelayMs = 2000
 /** After somebody else changed the quota. */
 const changedDelayMs = 50

@@ -22,7 +22,7 @@ function parseAuthor(text: string): Credential | undefined {
     const credential = JSON.parse(text)
     return typeof credential.name === 'string' ? credential : undefined
   } catch {
-    // A node of an earlier release stores any text.
+    // An earlier release stored any text.
     return undefined
   }
 }

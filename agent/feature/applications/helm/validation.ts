@@ -12,7 +12,7 @@ const maxNameLength = 53
 
 export const isChartUrl = (text: string): boolean => /^(https?|oci):\/\//.test(text) && URL.canParse(text)
 
-/** Admission refuses these. The controller checks again, because a node of an earlier release admits everything. */
+/** Admission refuses these. The controller checks again, because an earlier release stored HelmCharts without any check. */
 export function problemsOf({ metadata, spec = {} }: HelmChart): ChartProblem[] {
   const { chart = '', repo = '', chartContent, helmVersion, targetNamespace } = spec
   const isStatic = !chartContent && chart.includes('%{KUBERNETES_API}%')

@@ -40,7 +40,7 @@ class FullPeers extends MeshPeers {
   override async remoteHolders(name: string): Promise<Holders> {
     const { tunnels, uplink } = this.#mesh
     const none = { nodes: [], version: '' }
-    // If the uplink refuses or runs release 0.3.0, the pull fails with the registry's error and is repeated.
+    // If the uplink refuses, the pull fails with the registry's error and is repeated.
     return uplink.peer === undefined ? none : edgeCalls.holders.ask(tunnels, uplink.peer, { name }).catch(() => none)
   }
 }

@@ -129,10 +129,10 @@ async function runOnPeer(peers: Peers, node: string, task: ImageTask): Promise<T
     const peer = linkedMembers(peers).find(({ name }) => name === node) ?? fail('the node is offline')
     return await peerTaskCall.ask(peers.tunnels, peer.key, task)
   } catch (error) {
-    const isOlder = error instanceof UnknownPurposeError
+    const isStarting = error instanceof UnknownPurposeError
     return {
       images: [],
-      error: isOlder ? 'the node runs an older release, or is still starting' : (error as Error).message,
+      error: isStarting ? 'the node is still starting' : (error as Error).message,
     }
   }
 }

@@ -31,8 +31,6 @@ export interface Offered {
   proxyEntries: Map<number, string>
 }
 
-/** A server of an earlier release retries a refused route only when it is offered again. */
-const offerMs = 5000
 const redialBackoff = { firstMs: 250, maxMs: 10_000 }
 /** The length limit for a tunnel server's messages, which end up in events. */
 const maxSentence = 300
@@ -104,8 +102,6 @@ export class TunnelClient {
     if (this.#line === undefined) return
     this.#isWelcome = true
     this.#line.say({ routes: [...this.#offered.targets.keys()] })
-    clearTimeout(this.#timer)
-    if (!this.#line.isQuiet) this.#timer = setTimeout(() => this.#sayOffer(), offerMs)
   }
 
   #heard(answer: OfferResponse): void {

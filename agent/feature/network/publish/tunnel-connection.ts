@@ -10,18 +10,13 @@ import { type SessionStream, TunnelSession } from '../../../../mesh/tunnel/sessi
 import { tunnelOf } from '../../../../mesh/tunnel/tunnel-stream.ts'
 import type { Route } from './allow-list.ts'
 
-interface Timing {
-  /** The sender accepts slow keepalives. Absent in earlier releases, which close a connection that is silent for 15 s. */
-  isQuiet?: boolean
-}
-
 /** Sent by a node after the server's greeting, and at each change. */
-export interface Offer extends Timing {
+export interface Offer {
   routes: Route[]
 }
 
 /** Sent by the server as a greeting, in response to each offer, and when its response changes. */
-export interface OfferResponse extends Timing {
+export interface OfferResponse {
   /** Why the cluster may publish nothing. */
   refusal?: string
   /** Each route, with why it is not served, or ''. */
@@ -52,6 +47,7 @@ export interface TunnelConnectionEvents<Heard> {
 }
 
 const kinds = { words: 1, frame: 2 }
+/** Until the first message. */
 const usualTiming = { keepAliveMs: 2000, silenceMs: 15_000 }
 /** Below the common NAT timeout of 30 s. */
 const quietTiming = { keepAliveMs: 25_000, silenceMs: 40_000 }
@@ -60,14 +56,13 @@ const maxStrangerBytes = 1024
 /** Client data is subject to backpressure, but responses and refusals are not, so their backlog has a limit. */
 const maxUnreadBytes = 4 * 1024 * 1024
 
-export class TunnelConnection<Said extends Timing, Heard extends Timing> {
+export class TunnelConnection<Said, Heard> {
   readonly #socket: Socket
   readonly #stream: NoiseSecretStream
   readonly #session: TunnelSession
   #unreadBytes = 0
   #reason: string | undefined
   #silence: ReturnType<typeof setTimeout> | undefined
-  #isQuiet = false
 
   constructor(socket: Socket, role: 'node' | 'entrance', keyPair: NoiseKeyPair, events: TunnelConnectionEvents<Heard>) {
     this.#socket = socket.setNoDelay(true)
@@ -105,12 +100,8 @@ export class TunnelConnection<Said extends Timing, Heard extends Timing> {
     })
   }
 
-  /** Whether both ends use slow keepalives. */
-  get isQuiet(): boolean {
-    return this.#isQuiet
-  }
-
   say(words: Said): void {
+    // Without `isQuiet`, release 0.6.0 closes a connection that is silent for 15 s.
     this.#send(kinds.words, Buffer.from(JSON.stringify({ ...words, isQuiet: true })))
   }
 
@@ -153,10 +144,7 @@ export class TunnelConnection<Said extends Timing, Heard extends Timing> {
       if (message[0] === kinds.frame) this.#session.receive(message.subarray(1))
       if (message[0] !== kinds.words) return
       const words: Heard = JSON.parse(message.toString('utf8', 1))
-      if (words.isQuiet === true && !this.#isQuiet && !this.#socket.destroyed) {
-        this.#isQuiet = true
-        this.#setTiming(quietTiming)
-      }
+      if (!this.#socket.destroyed) this.#setTiming(quietTiming)
       events.said(words)
     } catch {
       this.close('it sent an invalid message')

@@ -108,7 +108,7 @@ export class DeviceManager {
     })
   }
 
-  /** Admission has checked this too, unless the pod was created through a node of an older release. */
+  /** Admission has checked this too, unless an earlier release stored the pod. */
   async checkRights(pod: Pod): Promise<void> {
     if (isStatic(pod) || serverDevicesOf(pod.spec!).length === 0) return
     const namespace = pod.metadata!.namespace!

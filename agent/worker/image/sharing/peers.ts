@@ -78,7 +78,7 @@ export function isGranted(grants: readonly string[], salt: string, credentials: 
   return grants.includes(publicGrant) || grants.includes(grantOf(salt, credentials))
 }
 
-/** The offers by node. A node that is down, runs an older release or does not share images is left out. */
+/** The offers by node. A node that is down or does not share images is left out. */
 export async function queryAll(
   peers: ImagePeers,
   nodes: readonly string[],

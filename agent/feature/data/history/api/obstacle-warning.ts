@@ -1,4 +1,4 @@
-/** An HTTP warning has only a text. Plugins of earlier releases look for this prefix, so it is wire format: do not reword it. */
+/** An HTTP warning has only a text. The plugin of release 0.6.0 looks for this prefix, so it is wire format: do not reword it. */
 const obstaclePrefix = 'nothing was changed: '
 
 /** The warning that repeats an obstacle of an undo or restore, for clients that do not read the response's status. */

@@ -55,7 +55,5 @@ export function kubectlTransport(flags: readonly string[], warn: (text: string) 
 function failureOf(lines: string[]): string {
   const text = lines.join(' ').replace(/Error from server( \(\w+\))?: |^error: /, '')
   const isUnserved = text.includes('could not find the requested resource')
-  return isUnserved
-    ? 'this server has no history API: it is not Skein, or runs an older release'
-    : text || 'kubectl was terminated'
+  return isUnserved ? 'this server has no history API: it is not Skein' : text || 'kubectl was terminated'
 }

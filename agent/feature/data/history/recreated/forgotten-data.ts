@@ -59,7 +59,7 @@ async function orphansOn(
     // An edge node holds no images, and neither does a server on which that feature has failed.
     holderReports?.ask(node).catch(() => []),
   ])
-  if (listing?.unanswered.some(({ reason }) => reason === 'unreachable'))
+  if (listing?.unanswered.length)
     throw forbidden(definition, name, `node ${node} has not listed its volumes, and may have this PVC's earlier data`)
   const folders = (listing?.volumes ?? []).filter(
     ({ state, owner }) => state === 'orphaned' && owner?.namespace === namespace && owner.name === name,

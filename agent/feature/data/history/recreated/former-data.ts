@@ -212,7 +212,7 @@ export async function mayStillExist(
   const node = await lastNodeOf(store.past.decryptedBy(decrypt), store.revision, claim)
   const first = await clusterVolumes.list(node ? [node] : undefined)
   const isIn = ({ trash }: typeof first): boolean => trash.some((one) => one.volume === name && isOwn(one.owner))
-  if (isIn(first) || first.unanswered.some(({ reason }) => reason === 'unreachable')) return true
+  if (isIn(first) || first.unanswered.length > 0) return true
   // The volume may have moved since it was provisioned.
   return node !== undefined && isIn(await clusterVolumes.list())
 }

@@ -5,7 +5,6 @@ import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { trailersText } from '../../../../../api/object/trailers.ts'
 import {
   persistentvolumeclaims as claims,
-  configmaps,
   customresourcedefinitions,
   namespaces,
   pods,
@@ -281,25 +280,21 @@ test("the data returns with its chart's password and its pool address, but witho
   expect((await t.of(services).get('db')).metadata.annotations?.['skein.local/former-addresses']).toBe('192.0.2.1')
 })
 
-test('Flux is told not to prune namespaces and PVCs, in an upgraded cluster only protected ones, unless they allow it', async () => {
+test('Flux is told not to prune namespaces and PVCs, unless they allow it', async () => {
   const prune = 'kustomize.toolkit.fluxcd.io/prune'
-  for (const plugin of admissionPlugins()) t.cluster.api.registry.admission.add(plugin)
   const markOf = async (ref: ResourceRef, object: object) =>
     (await flux(ref).create(object as ApiObject)).metadata.annotations?.[prune]
   expect(await markOf(claims, claim('earlier', undefined, { labels }))).toBeUndefined()
   const risks = () => pruningRisks(t.cluster.api.registry.view()).risks
   expect(risks()).toMatchObject([{ subject: namespace }])
-  const settings = t.cluster.client.resource(configmaps, 'kube-system')
-  await settings.create({ metadata: { name: 'skein-safeguards' }, data: { enabled: 'true' } })
+  for (const plugin of admissionPlugins()) t.cluster.api.registry.admission.add(plugin)
   expect(await markOf(claims, claim('unprotected', undefined, { labels }))).toBe('disabled')
   const created = await t.cluster.client.resource(namespaces).create({ metadata: { name: 'new', labels } })
   expect(created.metadata!.annotations?.[prune]).toBe('disabled')
   await t.patch(claims, 'earlier', { metadata: { labels: { edited: 'true' } } })
   expect(risks()).toEqual([])
-  await settings.delete('skein-safeguards')
-  await t.patch(namespaces, namespace, { metadata: { labels: { ...labels, 'skein.local/site': 'lyon' } } })
+  await t.patch(namespaces, namespace, { metadata: { labels: { ...labels } } })
   expect((await t.of(namespaces).get(namespace)).metadata.annotations?.[prune]).toBe('disabled')
-  expect(await markOf(claims, claim('kept', undefined, { labels }))).toBe('disabled')
   expect(await markOf(claims, claim('manual'))).toBeUndefined()
   expect(await markOf(claims, claim('cache', undefined, { labels, annotations: { [prune]: 'enabled' } }))).toBe(
     'enabled',

@@ -63,7 +63,7 @@ export async function reverse(inquiry: QueryContext, spec: ReversalSpec, options
   }
   const revision = await carryOut(plan, steps, context, spec.reason)
   if (revision !== undefined) unfinished.push(...(await undeleteVolumes(plan)))
-  // Also as notes, for the clients of earlier releases.
+  // The commands print only the notes.
   for (const one of unfinished) plan.notes.add(`${nameText(one)}: ${one.message}`)
   const { message, obstacles, notes } = plan
   return { message, changes, obstacles, notes: [...notes], digest, revision, ...(unfinished[0] && { unfinished }) }

@@ -70,7 +70,7 @@ export async function lookInTrash(plan: Plan, claim: ApiObject): Promise<TrashLo
     const command = `skein volumes manifest ${volume} --node ${orphan.node} | kubectl create -f -`
     return { volume, problem: `is an orphaned folder on ${orphan.node}`, command }
   }
-  const silent = first.unanswered.filter(({ reason }) => reason === 'unreachable').map(({ node }) => node)
+  const silent = first.unanswered.map(({ node }) => node)
   if (silent.length > 0)
     return { volume, problem: `may be in the trash of a node that does not respond (${silent.join(', ')})` }
   if (lastNode && !plan.present(keyOf('nodes', '', lastNode))) {

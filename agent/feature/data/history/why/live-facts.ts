@@ -1,4 +1,4 @@
-/** Fetches what only running nodes know. It uses calls that release 0.4.0 also serves. */
+/** Fetches what only running nodes know. */
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { forwardCall } from '../../../../framework/admin-api/forward.ts'
 import { adminGroup } from '../../../../framework/admin-api/wire.ts'

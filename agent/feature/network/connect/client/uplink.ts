@@ -32,7 +32,7 @@ export class Uplink {
   readonly #backoff = new Backoff(retries)
   readonly #channels = new Set<Channel>()
   #directory: Directory
-  /** Nodes that were reached but gave no session, such as those of an earlier release. They would win each dial again. */
+  /** Nodes that were reached but gave no session. They would win each dial again. */
   #skipped: string[] = []
   /** New streams use this channel. An earlier, relayed channel stays open until its streams have ended. */
   #current: Channel | undefined

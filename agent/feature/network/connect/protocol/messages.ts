@@ -17,11 +17,11 @@ export interface Directory {
 
 export interface ProfileExtension {
   format: 1
-  /** A name that no other cluster has. Absent before 0.5.0. */
+  /** A name that no other cluster has. Absent in profiles that an earlier release wrote. */
   cluster?: string
   /** The secret seed of the client's Noise key, in hex. */
   seed: string
-  /** The SHA-256 fingerprint of the user's certificate. Absent in profiles of 0.3.0. */
+  /** The SHA-256 fingerprint of the user's certificate. Absent in profiles that an earlier release wrote. */
   fingerprint?: string
   directory: Directory
 }

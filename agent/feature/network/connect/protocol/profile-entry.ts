@@ -10,7 +10,7 @@ export function uniqueClusterName(name: string, caPem: string): string {
 
 /**
  * The extension that belongs to a user's certificate, not yet validated. The one at the top level of the file comes
- * first, because a renewal by the client of 0.4.0 keeps only that one up to date.
+ * first, because an earlier release renewed only that one.
  */
 export function profileExtensionOf(
   certificatePem: string,

@@ -13,7 +13,7 @@ export async function clusterReport(
   if (profiles.byKey.size === 0) return { profiles: [], sessions: [], unreachableNodes: [] }
   const members = () => cluster.membership.members
   const results = await sessionsCall.askAll({ links: mesh.links, tunnels: mesh.tunnels, members }, {}, ownSessions)
-  // An earlier release has no sessions.
+  // A node that is still starting has no sessions.
   const reached = results
     .filter(({ error }) => !error || error instanceof UnknownPurposeError)
     .map(({ peer }) => peer.key)
