@@ -82,8 +82,6 @@ test('each refusal says why, and changes nothing', async () => {
   const many = Array.from({ length: maxAcknowledgements / 5 + 1 }, (_, index) => disk(`sd${index}`))
   for (const name of cluster.nodes.keys()) cluster.warnings[name] = many
   expect(await messageOf(acknowledge(sources, { code }))).toContain('at most 200 warnings')
-  await cluster.restart('s1', true)
-  expect(await messageOf(acknowledge(sources, { code, node: 's3' }))).toContain('upgrade that node first')
   cluster.hasQuorum = false
   for (const change of [acknowledge, unacknowledge])
     expect(await messageOf(change(sources, { code }))).toContain('no quorum')

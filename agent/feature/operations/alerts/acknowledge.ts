@@ -46,14 +46,7 @@ export async function acknowledge(sources: AcknowledgeSources, selector: Warning
     return accepted.map((one) => ({ ...one, isPermanent: true }))
   }
   const reports = await sources.gather()
-  const [coordinator] = reports
-  if (coordinator !== undefined && coordinator.warnings === undefined) {
-    throw new AdminRefusal(
-      `${coordinator.node} sends the cluster's alerts, and its release ignores acknowledgements: upgrade that node first`,
-    )
-  }
-  const older = reports.filter(({ warnings }) => warnings === undefined).map(({ node }) => node)
-  const unknown = [...uncertainNodes(reports, sources.members()), ...older]
+  const unknown = uncertainNodes(reports, sources.members())
   return storeSelected(sources, selector, clusterWarnings(reports, sources.members()), unknown)
 }
 

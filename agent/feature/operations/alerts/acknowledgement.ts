@@ -43,7 +43,7 @@ function validEntry([key, value]: [string, string]): [string, Acknowledgement][]
   try {
     return [[key, parseAcknowledgement(value)]]
   } catch {
-    // Only a node of an older release accepts an invalid entry. It acknowledges nothing.
+    // An invalid entry that an earlier release has stored acknowledges nothing.
     return []
   }
 }

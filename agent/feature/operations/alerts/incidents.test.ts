@@ -159,18 +159,6 @@ test.each(['json', 'teams', 'discord'] as const)('quoted text is neither a menti
   expect(content).toContain('@\u200bchannel [Renew]\u200b(https://x.test/a) in app@sha256:1')
 })
 
-test('a record is ignored once an earlier release coordinates again, because that release never closes it', async () => {
-  await using cluster = await AlertingCluster.open(3)
-  cluster.network.cut('s1')
-  cluster.nodes.delete('s1')
-  await cluster.during(2)
-  expect((await cluster.notifier('s2').observe()).open).toHaveLength(1)
-  await cluster.restart('s1', true)
-  cluster.network.heal('s1')
-  await cluster.during(2)
-  expect((await cluster.notifier('s2').observe()).open).toEqual([])
-})
-
 test('a shop that has lost the only other site suspects its own connection first', async () => {
   await using cluster = await AlertingCluster.open(3)
   cluster.sites = { s1: 'office', s2: 'shop', s3: 'shop' }

@@ -22,7 +22,7 @@ export interface IncidentOptions extends ReportExchangeOptions {
   acknowledgements: { list(): Acknowledgement[] }
 }
 
-/** Records are ledger entries of this receiver, which no Secret can name. Earlier releases replicate them unread. */
+/** Records are ledger entries of this receiver, which no Secret can name. */
 const receiver = '#incidents'
 
 const urgencyOf = ({ isHealthCheck, severity }: Warning): number =>
@@ -54,7 +54,6 @@ export class Incidents {
     const { nodeName, clock, hasLeader, facts, peers, acknowledgements } = this.#options
     const members = peers.members().map(({ name }) => name)
     const symptoms = clusterWarnings(reports, members)
-    const withCodes = reports.filter(({ warnings }) => warnings !== undefined)
     return {
       observer: nodeName,
       nowMs: clock.nowMs(),
@@ -63,7 +62,7 @@ export class Incidents {
       nodes: facts.nodes(),
       symptoms,
       sightings: reports.flatMap(({ sightings = [] }) => sightings),
-      uncertain: uncertainNodes(withCodes, members),
+      uncertain: uncertainNodes(reports, members),
       acknowledged: new Set(acknowledgements.list().map(warningKey)),
       impact: facts.impact,
     }
@@ -96,9 +95,8 @@ export class Incidents {
       const { title, remedy } = state === 'recovering' && record ? record.incident : incident
       for (const one of [...signs, ...consequences])
         if (state === 'recovering' || !isEscalation(one, record, nowMs)) covered.add(alertIdOf(one.id))
-      const id = alertIdOf(warningId)
       return {
-        id,
+        id: alertIdOf(warningId),
         code,
         subject,
         severity,
@@ -108,9 +106,6 @@ export class Incidents {
         nodes: warningId.node ? [warningId.node] : [],
         title,
         consequences: incident.consequences,
-        codedIds: [id],
-        // An earlier release alerted the warnings about a disk one by one.
-        legacyIds: incident.kind === 'disk-full' ? signs.map((one) => alertIdOf(one.id)) : [],
         isConfirmed: false,
         isDiagnosis: incident.kind === 'node-down' && state === 'open',
         // Otherwise a node in a reboot loop would mute its consequences, and never be alerted itself.
@@ -129,7 +124,9 @@ export class Incidents {
     }
     const withLines = (alert: ActiveAlert) =>
       linesById.has(alert.id) ? { ...alert, consequences: linesById.get(alert.id) } : alert
-    const isCovered = ({ codedIds }: ActiveAlert) => codedIds.length > 0 && codedIds.every((id) => covered.has(id))
-    return [...ofCauses, ...alerts.map((alert) => (isCovered(alert) ? { ...alert, isMuted: true } : withLines(alert)))]
+    return [
+      ...ofCauses,
+      ...alerts.map((alert) => (covered.has(alert.id) ? { ...alert, isMuted: true } : withLines(alert))),
+    ]
   }
 }

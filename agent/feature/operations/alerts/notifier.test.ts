@@ -1,6 +1,8 @@
 import { expect, test } from 'bun:test'
+import recorded from '../../../../test/fixtures/alert-ledger-0.6.0.json'
 import { messageOf } from '../../../../test/lab/failure.ts'
 import { componentStarting } from '../../../framework/warnings.ts'
+import type { LedgerEntry } from './model/ledger.ts'
 import { mailText } from './notification.ts'
 import { parseReceiver } from './receiver.ts'
 import { AlertingCluster, warningOf } from './test/alerting-cluster.ts'
@@ -53,6 +55,20 @@ test('the id of an alert follows from its code and subject, not from its text', 
   }
   const ids = cluster.notifications.flatMap(({ wrong, over }) => [...wrong, ...over].map(({ id }) => id))
   expect(ids).toEqual(Array(3).fill(ids[0]))
+}, 120_000)
+
+test('alerts that 0.6.0 opened, also under ids from their texts, are not repeated, and are resolved under those ids', async () => {
+  await using cluster = await AlertingCluster.open(3)
+  await cluster.notifier('s1').learn(recorded.lines as LedgerEntry[])
+  Object.assign(cluster.warnings, structuredClone(recorded.warnings))
+  expect(await cluster.during(3)).toEqual([])
+  // One alert stands for both ports of s1.
+  cluster.warnings.s1!.shift()
+  expect(await cluster.during(3)).toEqual([])
+  for (const name of cluster.nodes.keys()) cluster.warnings[name] = []
+  await cluster.during(3)
+  const resolved = cluster.notifications.flatMap(({ over }) => over.map(({ id }) => id))
+  expect(resolved.sort()).toEqual(recorded.lines.map(({ id }) => id).sort())
 }, 120_000)
 
 test('the alerts of a node that is still starting are not resolved', async () => {

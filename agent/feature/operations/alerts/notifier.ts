@@ -8,10 +8,9 @@ import type { Group, HealthSource } from '../cluster-health/index.ts'
 import { AcknowledgementExpiry } from './acknowledgement.ts'
 import { deliver, type Outcome } from './delivery.ts'
 import { type IncidentOptions, Incidents } from './incidents.ts'
-import { type AlertRules, activeAlerts, alertOf, knownSilences, withCodes } from './model/alert.ts'
+import { activeAlerts, alertOf, knownSilences } from './model/alert.ts'
 import { type AlertChanges, Debouncer } from './model/debouncer.ts'
 import type { LedgerEntry } from './model/ledger.ts'
-import { CodeSupport } from './model/legacy-sentences.ts'
 import { clusterWarnings, type Report, uncertainNodes } from './model/report.ts'
 import { deliveryFailed, statusUnavailable } from './model/warnings.ts'
 import { type Notification, notificationOf } from './notification.ts'
@@ -51,7 +50,6 @@ export class Notifier {
   readonly #ledger: StoredLedger
   readonly #reconnection: Reconnection
   readonly #outboxes = new Map<string, Outbox>()
-  readonly #codeSupport = new CodeSupport()
   #expiry = new AcknowledgementExpiry()
   #removing: Promise<void> | undefined
   readonly #exchange: ReportExchange
@@ -155,7 +153,7 @@ export class Notifier {
 
   /** The reports of all linked nodes by member number. A node that does not respond is left out. */
   async gather(): Promise<Report[]> {
-    return this.#diagnosed((await this.#exchange.gather()).responses)
+    return this.#diagnosed(await this.#exchange.gather())
   }
 
   async observe(): ReturnType<HealthSource['observe']> {
@@ -163,11 +161,7 @@ export class Notifier {
     // Only this node has just tried its links. The idle links of the others may lead to a node that is down.
     const linked = linkedMembers(this.#options.peers).map(({ name }) => name)
     const seen = this.incidents.observe(reports.map((one) => ({ ...one, linked })))
-    // A coordinator of release 0.3.0 shows no version, and never closes the records that were written in its absence.
-    const isRecorded = seen.nodes.some(
-      ({ name, version }) => name === reports[0]?.node && (version || name === seen.observer),
-    )
-    return { seen, open: isRecorded ? this.incidents.open : [] }
+    return { seen, open: this.incidents.open }
   }
 
   #diagnosed(reports: Report[]): Report[] {
@@ -183,11 +177,8 @@ export class Notifier {
 
   #notify(receivers: readonly Receiver[], reports: readonly Report[], groups: readonly Group[]): void {
     const members = this.#memberNames()
-    const rules: AlertRules = {
-      acknowledged: new Set(this.#options.acknowledgements.list().map(warningKey)),
-      useLegacyIds: this.#codeSupport.needsLegacyIds(reports, members),
-    }
-    const alerts = this.incidents.group(activeAlerts(reports, members, rules), groups)
+    const acknowledged = new Set(this.#options.acknowledgements.list().map(warningKey))
+    const alerts = this.incidents.group(activeAlerts(reports, members, acknowledged), groups)
     const uncertain = uncertainNodes(reports, members)
     const nowMs = this.#options.clock.monotonicMs()
     const { peers, gone } = this.#options
@@ -199,10 +190,7 @@ export class Notifier {
       const outbox = this.#outboxes.get(name) ?? { debouncer: new Debouncer() }
       this.#outboxes.set(name, outbox)
       const ofOthers = undelivered.filter(({ subject }) => subject !== name)
-      const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, rules))]
-      const amended = this.openFor(name).flatMap((entry) => withCodes(entry, active) ?? [])
-      for (const entry of amended) this.#ledger.amend(entry)
-      if (amended.length > 0) void this.#spread(name, { wrong: amended, over: [] })
+      const active = [...alerts, ...ofOthers.map((warning) => alertOf(warning, undefined, acknowledged))]
       const changes =
         way.kind === 'heartbeat'
           ? dueHeartbeat(receiver, receivers, this.#outboxes, nowMs)

@@ -26,19 +26,14 @@ export function receiversOf(stored: readonly Secret[]): { receivers: Receiver[];
   return { receivers, warnings }
 }
 
-/** With `requiresTls`, the choice is stored in the receiver, so that turning on the safeguards silences no existing one. */
-export async function addReceiver(
-  client: Client,
-  name: string,
-  given: Record<string, string>,
-  requiresTls: boolean,
-): Promise<void> {
+/** `tls: required` is stored in a new receiver instead of being the default, which would silence existing receivers. */
+export async function addReceiver(client: Client, name: string, given: Record<string, string>): Promise<void> {
   if (!/^[a-z0-9-]{1,63}$/.test(name) || name.endsWith('-')) {
     throw new AdminRefusal(`${name}: a receiver's name must consist of lower-case letters, digits and '-'`)
   }
   const { way } = parseReceiver(name, given)
   const settings = { ...given }
-  if (requiresTls && isExposed(way)) {
+  if (isExposed(way)) {
     settings.tls = 'required'
     // Otherwise the mistake would show only when the first alert is lost.
     const problem = await (await import('./delivery.ts')).tlsProblem(way)

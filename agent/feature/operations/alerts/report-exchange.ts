@@ -1,7 +1,7 @@
 import { nextBackoffMs } from '../../../../mesh/clock/backoff.ts'
 import type { Clock } from '../../../../mesh/clock/clock.ts'
 import type { PeerKey } from '../../../../mesh/link/links.ts'
-import { elect, precedesThisNode } from '../../../framework/election.ts'
+import { precedesThisNode } from '../../../framework/election.ts'
 import { linkedMembers, type Peer, type Peers } from '../../../framework/peer-rpc.ts'
 import type { Warning } from '../../../framework/warning.ts'
 import { blamedNodes, type ClusterFacts, type Sighting } from '../cluster-health/index.ts'
@@ -15,8 +15,6 @@ export interface ReportExchangeOptions {
   peers: Peers
   clock: Clock
   facts: Pick<ClusterFacts, 'sightings'>
-  /** Whether every member announces changes of its warnings. Otherwise the coordinator polls. */
-  isQuiet(): boolean
   /** Only a leader notices that a node behind an idle link is down. Without one the coordinator polls. */
   hasLeader(): boolean
   /** The members that the leader has recorded as gone. */
@@ -69,21 +67,16 @@ export class ReportExchange {
 
   /** False if `collect` would keep polling, which the records of incidents alone do not justify. Call it in every round. */
   isCheap(): boolean {
-    const { clock, isQuiet, hasLeader } = this.#options
+    const { clock, hasLeader } = this.#options
     const nowMs = clock.monotonicMs()
     this.#leaderlessSinceMs = hasLeader() ? undefined : (this.#leaderlessSinceMs ?? nowMs)
-    return isQuiet() && nowMs - (this.#leaderlessSinceMs ?? nowMs) < briefPollingMs
+    return nowMs - (this.#leaderlessSinceMs ?? nowMs) < briefPollingMs
   }
 
   /** The reports of all reachable nodes by member number, or undefined if this node is not the coordinator. */
   async collect(pauseMs: number): Promise<Report[] | undefined> {
-    const { clock, isQuiet, hasLeader } = this.#options
+    const { clock, hasLeader } = this.#options
     const isPolled = clock.monotonicMs() - this.#askedMs < 2 * pauseMs
-    if (!isQuiet()) {
-      this.forget()
-      const election = isPolled ? undefined : await this.gather()
-      return election?.isChosen ? election.responses : undefined
-    }
     const isCoordinator = !(await this.#reachCoordinator(!hasLeader() && !isPolled))
     this.#redial(isCoordinator)
     if (!isCoordinator || !hasLeader()) this.forget()
@@ -93,7 +86,7 @@ export class ReportExchange {
   /** Behind an idle link, a node that is down still counts as linked. Asking it finds the cause before a symptom is alerted. */
   async #verifiedReports(): Promise<Report[]> {
     const reports = await this.#currentReports()
-    const blamed = new Set(reports.flatMap(({ warnings = [] }) => warnings.flatMap(blamedNodes)))
+    const blamed = new Set(reports.flatMap(({ warnings }) => warnings.flatMap(blamedNodes)))
     const suspects = linkedMembers(this.#options.peers).filter(
       ({ name }) => blamed.has(name) && !this.#blamed.has(name),
     )
@@ -103,14 +96,15 @@ export class ReportExchange {
   }
 
   /** Requests the reports of all linked nodes. A node that does not respond is left out. */
-  async gather(): Promise<{ responses: Report[]; isChosen: boolean }> {
+  async gather(): Promise<Report[]> {
     const { peers } = this.#options
     const { digest } = this.#local.ledger
     // These responses are not kept, although their nodes assume so.
     this.forget()
-    const election = await elect(peers, reportCall, { digest }, () => this.report(digest, peers.links.self))
-    await this.#mergeLedgers(election.responses)
-    return election
+    const results = await reportCall.askAll(peers, { digest }, () => this.report(digest, peers.links.self))
+    const answers = results.flatMap((result) => (result.error === undefined ? result.response : []))
+    await this.#mergeLedgers(answers)
+    return answers
   }
 
   async report(digest: string, asker: PeerKey): Promise<Answer> {
@@ -122,7 +116,7 @@ export class ReportExchange {
     this.#reported.set(asker, current)
     const report = reportOf(nodeName, current.warnings, linked)
     if (current.sightings.length > 0) report.sightings = current.sightings
-    if (asker === peers.links.self) report.warnings?.push(...this.#options.published())
+    if (asker === peers.links.self) report.warnings.push(...this.#options.published())
     return { ...report, ...(digest !== ledger.digest && { ledger: ledger.entries }) }
   }
 

@@ -170,7 +170,7 @@ export const state = (): Declaration[] => [
       token: 'Sent to the webhook as `Authorization: Bearer`.',
       mail: 'The email addresses of the recipients.',
       smtp: 'The mail server as `HOST[:PORT]`. The default port is 587 with a login and 25 without. Use `smtps://HOST` or port 465 for implicit TLS.',
-      tls: 'With `required`, mail goes only to a server with a valid certificate. With `optional` or without this key, a server without a login or `ca.crt` is not verified. Releases up to 0.5.0 refuse this key.',
+      tls: 'With `required`, mail goes only to a server with a valid certificate. With `optional` or without this key, a server without a login or `ca.crt` is not verified.',
       from: 'The email address of the sender.',
       user: 'The SMTP login. Skein sends it only over TLS, to a server with a valid certificate.',
       password: 'The password for `user`.',

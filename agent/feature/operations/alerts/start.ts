@@ -10,7 +10,6 @@ import { AdminRefusal, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
 import type { Feature, RunningNode, Started } from '../../../framework/feature.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
-import { hasSafeguards } from '../../../framework/settings.ts'
 import { volumeMetrics } from '../../../worker/volume/volume-metrics.ts'
 import { clusterFacts, type HealthSource, type LocalSigns } from '../cluster-health/index.ts'
 import type { AcknowledgeSources } from './acknowledge.ts'
@@ -93,7 +92,6 @@ export async function start({
       status,
       published,
       diagnosed: (reports) => diagnosed(reports, nodeName, clusterState()),
-      isQuiet: () => cluster.membership.isQuiet,
       hasLeader: () => mesh.consensus.leadership.leader !== null,
       gone: () => cluster.membership.gone,
       wake: () => reconciler.wake(),
@@ -164,9 +162,7 @@ export async function start({
       handle(unacknowledgeCall, async (selector) =>
         (await import('./acknowledge.ts')).unacknowledge(sources, selector),
       ),
-      handle(addReceiverCall, ({ name, settings }) =>
-        addReceiver(client, name, settings, hasSafeguards(localApi.registry.view())),
-      ),
+      handle(addReceiverCall, ({ name, settings }) => addReceiver(client, name, settings)),
       handle(removeReceiverCall, ({ name }) => removeReceiver(client, stored.list(), name)),
       handle(testReceiverCall, async ({ name }) => {
         if (!receivers().some((receiver) => receiver.name === name)) throw unknownReceiver(name)

@@ -19,7 +19,7 @@ export class PublishedWarnings {
     this.informer = createInformer(client, configmaps, { namespace, fieldSelector: `metadata.name=${name}`, log })
   }
 
-  /** @param leaderTerm hides the findings of earlier terms, which a leader of an older release would never clear */
+  /** @param leaderTerm hides the findings of earlier terms, which the present leader has not confirmed */
   list(leaderTerm = 0): Warning[] {
     const { term, warnings = '[]' } = this.informer.list()[0]?.data ?? {}
     if (Number(term) < leaderTerm) return []

@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { Debouncer } from './debouncer.ts'
 
-const base = { id: 'a', text: '', nodes: [], codedIds: ['a'], legacyIds: [], isConfirmed: false, isMuted: false }
+const base = { id: 'a', text: '', nodes: [], isConfirmed: false, isMuted: false }
 const dead = { ...base, title: 'a is down', isDiagnosis: true }
 const hung = { ...dead, title: 'the agent on a is not responding' }
 

@@ -62,9 +62,7 @@ export class Debouncer {
     if (!keys.some((key) => ageMs(key) >= afterMs)) return undefined
     // One cause shows on some nodes later than on others, so changes that are half due go into the same notification.
     const included = (kind: keyof AlertChanges) =>
-      changes[kind]
-        .filter(({ id }) => ageMs(keyOf(kind, id)) >= afterMs / 2)
-        .map((alert) => ({ ...publicFields(alert), codedIds: alert.codedIds }))
+      changes[kind].filter(({ id }) => ageMs(keyOf(kind, id)) >= afterMs / 2).map(publicFields)
     return { wrong: included('wrong'), over: included('over') }
   }
 }

@@ -52,11 +52,6 @@ export class Ledger {
     return entries
   }
 
-  /** Replaces an entry without a new notification. Any later notification from another node still wins. */
-  amend(entry: LedgerEntry): void {
-    this.#entries.set(keyOf(entry), { ...entry, atMs: entry.atMs + 1 })
-  }
-
   merge(entries: readonly LedgerEntry[], nowMs: number): void {
     for (const entry of entries) {
       const own = this.#entries.get(keyOf(entry))

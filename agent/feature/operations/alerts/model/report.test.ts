@@ -13,7 +13,7 @@ const warn = (object: string, severity: Severity = 'warning', text = object): Wa
     remedy: text,
   }))()
 const flood = (severity?: Severity) => Array.from({ length: 200 }, (_, index) => warn(`noisy/${index}`, severity))
-const textsOf = (all: Warning[]) => reportOf('s1', all, []).warnings!.map(({ text }) => text)
+const textsOf = (all: Warning[]) => reportOf('s1', all, []).warnings.map(({ text }) => text)
 
 test('critical warnings lead, namespaces take turns, and the rest is counted', () => {
   const texts = textsOf([...flood(), warn('Ingress quiet/web'), warn('sda'), warn('noisy/db', 'critical')])
@@ -35,9 +35,7 @@ test("a displaced alert stays open, and another namespace's alert is still resol
     [warn('noisy/db'), warn('quiet/web')],
     [...flood(), warn('noisy/db')],
   ].map((all) => [reportOf('s1', all, [])])
-  const [open, active] = [before!, after!].map((reports) =>
-    activeAlerts(reports, ['s1'], { acknowledged: new Set(), useLegacyIds: false }),
-  )
+  const [open, active] = [before!, after!].map((reports) => activeAlerts(reports, ['s1'], new Set()))
   const due = new Debouncer().due(
     { active: active!, open: open!, uncertain: uncertainNodes(after!, ['s1']), nowMs: 0 },
     0,

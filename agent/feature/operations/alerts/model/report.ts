@@ -5,17 +5,15 @@ import { type Warning, type WarningId, warningIdOf, warningKey } from '../../../
 import { withinShares } from '../../../../framework/warning-shares.ts'
 import { componentStarting, featureFailed, moreInNamespace } from '../../../../framework/warnings.ts'
 import { fromNode, type Sighting } from '../../cluster-health/index.ts'
-import { type LegacyFields, legacyFieldsOf } from './legacy-sentences.ts'
 import { deliveryFailed, statusUnavailable, tooManyWarnings } from './warnings.ts'
 
 /** Sent between nodes: fields are only added. */
-export interface Report extends LegacyFields {
+export interface Report {
   node: string
-  /** Absent in releases without warning codes. */
-  warnings?: Warning[]
+  warnings: Warning[]
   /** Names of the nodes that it has a link to. */
   linked: string[]
-  /** Absent while all its neighbours are connected, and in release 0.4.0. */
+  /** Absent while all its neighbours are connected. */
   sightings?: Sighting[]
 }
 
@@ -40,7 +38,7 @@ export function reportOf(node: string, all: readonly Warning[], linked: string[]
     line: shortened(one.line),
   }))
   warnings.push(...(listed.length > maxWarnings ? [tooManyWarnings(all.length - maxWarnings)] : counts))
-  return { node, warnings, linked, ...legacyFieldsOf(warnings.filter(isAlertedFromReports)) }
+  return { node, warnings, linked }
 }
 
 /** The coordinator alerts a failed delivery itself, and only to the other receivers. */
@@ -60,7 +58,7 @@ export function silentNodes(reports: readonly Report[], members: readonly string
 /** Silent nodes first. A warning about the cluster is listed once, however many nodes report it. */
 export function clusterWarnings(reports: readonly Report[], members: readonly string[]): ClusterWarning[] {
   const byKey = new Map<string, ClusterWarning>()
-  for (const { node, warnings = [] } of reports) {
+  for (const { node, warnings } of reports) {
     for (const warning of warnings.map((one) => fromNode(one, node))) {
       const id = warningIdOf(warning, node)
       const known = byKey.getOrInsert(warningKey(id), { id, warning, nodes: [] })
@@ -77,7 +75,7 @@ const incompleteCodes = [componentStarting, featureFailed, statusUnavailable, to
 
 /** Members whose report is missing or incomplete. A warning that one of them reported earlier may still be active. */
 export function uncertainNodes(reports: readonly Report[], members: readonly string[]): string[] {
-  const complete = reports.filter(({ warnings = [] }) => !warnings.some(({ code }) => incompleteCodes.includes(code)))
+  const complete = reports.filter(({ warnings }) => !warnings.some(({ code }) => incompleteCodes.includes(code)))
   return members.filter((name) => !complete.some(({ node }) => node === name))
 }
 

@@ -10,7 +10,6 @@ import type { Notification } from '../notification.ts'
 import { Notifier } from '../notifier.ts'
 import { servePeerCalls } from '../peer-rpc.ts'
 import { parseReceiver } from '../receiver.ts'
-import { OlderNotifier } from './older-notifier.ts'
 
 /** A warning as a test needs it, without a definition. */
 export function warningOf(code: string, line: string, fields: Partial<Warning> = {}): Warning {
@@ -24,7 +23,7 @@ export class AlertingCluster {
   /** Nodes and receivers that the webhook refuses. */
   readonly barred = new Set<string>()
   readonly notifications: Notification[] = []
-  readonly nodes = new Map<string, Notifier | OlderNotifier>()
+  readonly nodes = new Map<string, Notifier>()
   acknowledgements: Acknowledgement[] = []
   published: Warning[] = []
   heartbeats = 0
@@ -74,11 +73,11 @@ export class AlertingCluster {
     this.#closedUrl = closed.url.href
   }
 
-  static async open(count: number, { receivers = ['ops'], isOlder = false } = {}): Promise<AlertingCluster> {
+  static async open(count: number, { receivers = ['ops'] } = {}): Promise<AlertingCluster> {
     const cluster = new AlertingCluster(count, receivers)
     for (const { tunnels, links } of cluster.#linked.all) {
       writeFileSync(join(cluster.#directory, links.self), '{"lines":[]}', { mode: 0o600 })
-      await cluster.restart(links.self, isOlder)
+      await cluster.restart(links.self)
       servePeerCalls(tunnels, async () => cluster.nodes.get(links.self)!)
     }
     return cluster
@@ -94,11 +93,10 @@ export class AlertingCluster {
   }
 
   notifier(name: string): Notifier {
-    return this.nodes.get(name) as Notifier
+    return this.nodes.get(name)!
   }
 
-  /** With this release, or with one that has no warning codes. */
-  async restart(nodeName: string, isOlder = false): Promise<void> {
+  async restart(nodeName: string): Promise<void> {
     const peers = this.#linked.all.find(({ links }) => links.self === nodeName)!
     const receivers = () =>
       this.#receivers.map((name) =>
@@ -115,39 +113,37 @@ export class AlertingCluster {
       ...this.nodes.get(nodeName)!.warnings,
     ]
     const nowMs = () => this.#nowMs
-    const shared = { peers, receivers, file: join(this.#directory, nodeName) }
-    const node = isOlder
-      ? new OlderNotifier({ ...shared, nowMs, sentences: () => warnings().map(({ line }) => line) })
-      : await Notifier.open({
-          ...shared,
-          clusterName: 'shop',
-          nodeName,
-          facts: {
-            nodes: () =>
-              peers.members().map(({ name }) => {
-                return {
-                  name,
-                  site: this.sites[name],
-                  isInHomeSite: this.sites[name] === 'office',
-                  isVoter: true,
-                  isEdge: false,
-                  isGone: this.gone.includes(name),
-                  verdict: 'dead',
-                }
-              }),
-            sightings: () => this.sightings.filter(({ by }) => by === nodeName),
-            impact: () => ({ facts: [], volumeWarnings: new Set() }),
-          },
-          status: async () => ({ warnings: warnings().map((one) => ({ ...one, acknowledged: false })) }),
-          acknowledgements: this.#store,
-          isQuiet: () => this.nodes.values().every((one) => one instanceof Notifier),
-          hasLeader: () => this.hasQuorum,
-          published: () => this.published,
-          gone: () => this.gone,
-          wake: () => this.#woken.add(nodeName),
-          clock: { nowMs, monotonicMs: nowMs },
-          log: silentLogger,
-        })
+    const node = await Notifier.open({
+      peers,
+      receivers,
+      file: join(this.#directory, nodeName),
+      clusterName: 'shop',
+      nodeName,
+      facts: {
+        nodes: () =>
+          peers.members().map(({ name }) => {
+            return {
+              name,
+              site: this.sites[name],
+              isInHomeSite: this.sites[name] === 'office',
+              isVoter: true,
+              isEdge: false,
+              isGone: this.gone.includes(name),
+              verdict: 'dead',
+            }
+          }),
+        sightings: () => this.sightings.filter(({ by }) => by === nodeName),
+        impact: () => ({ facts: [], volumeWarnings: new Set() }),
+      },
+      status: async () => ({ warnings: warnings().map((one) => ({ ...one, acknowledged: false })) }),
+      acknowledgements: this.#store,
+      hasLeader: () => this.hasQuorum,
+      published: () => this.published,
+      gone: () => this.gone,
+      wake: () => this.#woken.add(nodeName),
+      clock: { nowMs, monotonicMs: nowMs },
+      log: silentLogger,
+    })
     this.nodes.set(nodeName, node)
   }
 
