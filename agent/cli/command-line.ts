@@ -17,7 +17,7 @@ import { applyConfiguration } from './configured-flags.ts'
 import { bareProgram, type GlobalFlags } from './flags/bare-program.ts'
 import { listCommands } from './help.ts'
 import { declaredProgram } from './program.ts'
-import { type SelectedSubcommand, selectSubcommand, usedInput } from './subcommands.ts'
+import { refuseForeignInput, type SelectedSubcommand, selectSubcommand } from './subcommands.ts'
 import { commandTable } from './table.ts'
 import { applyTarget } from './target.ts'
 
@@ -159,7 +159,7 @@ async function selectCommand(
   if (!('subcommands' in module)) return { command, module, words }
   const selected = selectSubcommand(command, module, words)
   if (selected === undefined) command.outputHelp()
-  // usedInput counts the arguments.
+  // refuseForeignInput counts the arguments.
   else selected.command.allowExcessArguments()
   return selected
 }
@@ -170,11 +170,10 @@ async function runCommand(program: Command, selected: Selected, terminal: Termin
   refuseEmptyPaths(program)
   refuseEmptyPaths(command)
   await applyConfiguration(program, command, module)
-  const { flags, args, notes } =
-    'foreignFlags' in selected ? usedInput(selected) : { flags: { ...command.opts() }, args: command.args, notes: [] }
+  if ('foreignFlags' in selected) refuseForeignInput(selected)
+  const [flags, args] = [{ ...command.opts() }, [...command.args]]
   qualifyNames(command, flags, args)
   const warn = (note: string): void => terminal.err(`skein: warning: ${note}\n`)
-  for (const note of notes) warn(note)
   const context = contextFor(program.opts<GlobalFlags>(), terminal, !module.isServer)
   beginCommand(command.path)
   await using _connection = applyTarget(command, module, flags, terminal.env, warn)

@@ -12,7 +12,7 @@ import {
   listBackupsCall,
   planForgetCall,
   planReplaceCall,
-  restoreWithOptionsCall,
+  restoreCall,
 } from '../feature/data/backup/volume/model/rpc.ts'
 import { overviewCall } from '../feature/data/volumes/rpc.ts'
 import { convertCall } from '../feature/data/volumes/source/fill/rpc.ts'
@@ -41,7 +41,7 @@ const server = await serveAdmin(
       sizeBytes: 5,
       destination: '/mnt/usb',
     })),
-    handle(restoreWithOptionsCall, async function* ({ claim }) {
+    handle(restoreCall, async function* ({ claim }) {
       const backup = { time: '2030-01-31T02:00:00.1Z', consistency: 'crash', sizeBytes: 5 }
       yield { outcome: { claim, node: 's2', destination: '/mnt/usb', backup } } as never
     }),
@@ -158,7 +158,7 @@ test.each([
 
 test.each([
   ['time correct', /from 2040 to 2030.*delete the Kubernetes Events/s],
-  ['keys rotate', /revoke all join tokens.*full backup.*prevent a downgrade/s],
+  ['keys rotate', /revoke all join tokens.*full backup/s],
   ['uninstall --state', /lost if this is its last node.*leave no backup.*recovery key/s],
 ])(
   '%s shows what cannot be undone, and asks',

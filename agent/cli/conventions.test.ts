@@ -58,9 +58,7 @@ test.each([
   ['image delete', 'images remove'],
   ['sites describe', 'site show'],
   ['volume backups', 'volumes backups'],
-  ['snapshot restore', 'backup restore'],
-  ['snapshots ls', 'backup list'],
-  ['page close', 'dashboard close'],
+  ['backups ls', 'backup list'],
 ])('skein %s is skein %s', async (words, usage) => {
   expect(await printed('help', ...words.split(' '))).toStartWith(`Usage: skein ${usage} `)
 })

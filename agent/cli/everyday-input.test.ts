@@ -41,7 +41,7 @@ test('image archives may be compressed', async () => {
 test('a snapshot succeeds while a node is away, but not if a destination fails', async () => {
   const take = (...problems: string[]) =>
     skein(
-      ['snapshot', 'take'],
+      ['backup', 'take'],
       handle(takeSnapshotCall, () => ({ name: 'a' })),
       handle(listSnapshotsCall, () => ({ snapshots: [], problems, silentNodes: 1 })),
     )
@@ -79,7 +79,7 @@ test('--since and --as-of accept the same times', () => {
   for (const text of ['soon', '99999999999d']) expect(() => timeOf(text)).toThrow('expected a duration')
 })
 
-test.each(['pack --out', 'snapshot save'])('skein %s checks the path before it calls the node', async (words) => {
+test.each(['pack --out', 'backup save'])('skein %s checks the path before it calls the node', async (words) => {
   const write = (path: string) => skein([...words.split(' '), path])
   expect(await write(join(root, 'absent', 'file'))).toStartWith(`1 skein: cannot find the directory ${root}/absent:`)
   expect(await write(root)).toContain('is a directory')

@@ -27,7 +27,7 @@ const fruit: CommandGroup = {
           .option('--ripe', 'it is ripe')
       },
     }),
-    echo('list', { ignoredFlags: ['--color'], ignoredArguments: 1 }),
+    echo('list'),
     echo('remove', { declare: (command) => void command.argument('<names...>').option('--ripe', 'only ripe fruit') }),
   ],
 }
@@ -67,15 +67,6 @@ test.each([
 })
 
 test.each([
-  ['fruit list --color green', '--color has no effect on skein fruit list'],
-  ['fruit -c green list', '--color has no effect on skein fruit list'],
-  ['fruit list fig', 'skein fruit list takes no arguments: an extra argument has no effect'],
-])('skein %s runs without what it ignores, and says so', async (line, note) => {
-  const out = printed('list', {}, [], 'text')
-  expect(await skein(line)).toEqual({ status: 0, out, err: `skein: warning: ${note}\n` })
-})
-
-test.each([
   ['fruit', 'name a subcommand: add, list or remove; see skein help fruit'],
   ['fruit lsit', "the subcommand must be add, list or remove, not 'lsit'; see skein help fruit"],
   ['stock lsit', "the subcommand must be add, list or remove, not 'lsit'; see skein help stock"],
@@ -83,7 +74,8 @@ test.each([
   ['fruit list --baskt b', "unknown option '--baskt' (Did you mean --basket?); see skein help fruit list"],
   ['fruit add', "missing required argument 'name'; see skein help fruit add"],
   ['fruit add fig plum', 'skein fruit add takes one argument; see skein help fruit add'],
-  ['fruit list fig plum', 'skein fruit list takes no arguments; see skein help fruit list'],
+  ['fruit list fig', 'skein fruit list takes no arguments; see skein help fruit list'],
+  ['fruit -c green list', '--color applies only to skein fruit add'],
   ['fruit list --ripe', '--ripe applies only to skein fruit add or skein fruit remove'],
   ['--config x fruit list', 'skein fruit list reads no configuration file: leave out --config'],
   ['prod', "unknown command 'prod' (Did you mean produce?); see skein help"],
@@ -104,7 +96,7 @@ describe('help', () => {
     },
   )
 
-  test('of a subcommand hides the flags that it ignores', async () => {
+  test('of a subcommand hides the flags of the others', async () => {
     expect((await skein('fruit list --help')).out).not.toContain('--color')
   })
 

@@ -1,4 +1,4 @@
-/** Finds the subcommand that a command line names, and judges the flags and arguments that it does not use. */
+/** Finds the subcommand that a command line names, and refuses the flags and arguments that it does not use. */
 
 import { type Command, Option } from 'commander'
 import { listed } from '../framework/command/choice.ts'
@@ -10,7 +10,7 @@ export interface SelectedSubcommand {
   module: Subcommand
   /** The words after the group's name, without the verb. */
   words: string[]
-  /** Flags that only the other subcommands declare. `command` parses them, and its help hides them. */
+  /** Flags that only the other subcommands declare. `command` parses them so that the error can name those subcommands. */
   foreignFlags: Option[]
 }
 
@@ -86,39 +86,22 @@ function addForeignFlags(command: Command, flags: readonly Option[]): Option[] {
   return added
 }
 
-/** What the subcommand runs with, and a line for the user about each flag or argument that has no effect. */
-export interface UsedInput {
-  flags: Record<string, unknown>
-  args: string[]
-  notes: string[]
-}
-
-/** After parsing. Throws CommandError for a flag that belongs to another subcommand and is not among `ignoredFlags`. */
-export function usedInput({ command, module, foreignFlags }: SelectedSubcommand): UsedInput {
-  const flags = { ...command.opts() }
-  const notes: string[] = []
-  for (const flag of foreignFlags) {
-    delete flags[flag.attributeName()]
-    if (command.getOptionValueSource(flag.attributeName()) !== 'cli') continue
-    if (!module.ignoredFlags?.includes(flag.long!)) {
-      const owners = subcommandsOf(command.parent!).filter(
-        (other) => other !== command && other.options.some(({ long }) => long === flag.long),
-      )
-      throw new CommandError(
-        `${flag.long} applies only to ${listed(owners.map(({ path }) => `skein ${path}`))}`,
-        usageStatus,
-      )
-    }
-    notes.push(`${flag.long} has no effect on skein ${command.path}`)
+/** After parsing. Throws CommandError for a flag that belongs to another subcommand, and for too many arguments. */
+export function refuseForeignInput({ command, foreignFlags }: SelectedSubcommand): void {
+  const given = foreignFlags.find((flag) => command.getOptionValueSource(flag.attributeName()) === 'cli')
+  if (given !== undefined) {
+    const owners = subcommandsOf(command.parent!).filter(
+      (other) => other !== command && other.options.some(({ long }) => long === given.long),
+    )
+    throw new CommandError(
+      `${given.long} applies only to ${listed(owners.map(({ path }) => `skein ${path}`))}`,
+      usageStatus,
+    )
   }
   const declared = command.registeredArguments
-  const count = declared.at(-1)?.variadic ? command.args.length : declared.length
-  const extraCount = command.args.length - count
+  const count = declared.length
+  if (declared.at(-1)?.variadic || command.args.length <= count) return
   // The extra words are not repeated: one may be a token.
   const limit = count === 0 ? 'no arguments' : count === 1 ? 'one argument' : `${count} arguments`
-  if (extraCount > (module.ignoredArguments ?? 0)) {
-    throw new CommandError(`skein ${command.path} takes ${limit}; see skein help ${command.path}`, usageStatus)
-  }
-  if (extraCount > 0) notes.push(`skein ${command.path} takes ${limit}: an extra argument has no effect`)
-  return { flags, args: command.args.slice(0, count), notes }
+  throw new CommandError(`skein ${command.path} takes ${limit}; see skein help ${command.path}`, usageStatus)
 }

@@ -60,19 +60,10 @@ test('no name or alias is used twice in one list', () => {
   }
 })
 
-test('a group names only subcommands and flags that it has', async () => {
+test('the default subcommand of a group exists', async () => {
   for (const entry of commandTable) {
     const { command: group } = await entry.load()
     if (!('subcommands' in group)) continue
     expect([undefined, ...group.subcommands.map(({ name }) => name)]).toContain(group.defaultSubcommand)
-    const flagsOf = (prefix: string) =>
-      leaves
-        .filter(({ path }) => `${path} `.startsWith(`${prefix} `))
-        .flatMap(({ options }) => options.map(({ long }) => long))
-    for (const { name, ignoredFlags = [] } of group.subcommands) {
-      const own = flagsOf(`${entry.name} ${name}`)
-      const wrong = ignoredFlags.filter((flag) => own.includes(flag) || !flagsOf(entry.name).includes(flag))
-      expect([entry.name, name, wrong]).toEqual([entry.name, name, []])
-    }
   }
 })

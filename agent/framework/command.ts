@@ -72,15 +72,7 @@ export interface CommandName {
  * One verb of a group, such as `skein token list`. docs/reference/commands.md lists the standard verbs and flags.
  * A flag that only another subcommand of the group declares is a usage error, which names that subcommand.
  */
-export interface Subcommand<Flags = Record<string, unknown>> extends CommandName, CommandModule<Flags> {
-  /**
-   * Flags of other subcommands, such as `--ttl`, that a release has accepted here without using them. They stay accepted and
-   * hidden, `run` does not get them, and a line on standard error says that they have no effect.
-   */
-  ignoredFlags?: readonly string[]
-  /** The same for arguments after the declared ones: how many are accepted. May be `Infinity`. */
-  ignoredArguments?: number
-}
+export interface Subcommand<Flags = Record<string, unknown>> extends CommandName, CommandModule<Flags> {}
 
 /** A command that consists of subcommands, such as `skein token`. Flags may stand before or after the verb. */
 export interface CommandGroup {

@@ -12,6 +12,7 @@ import type { Schedule } from '../feature/data/backup/scheduled/settings.ts'
 import { backupObject, scheduleOf, volumeSettingsOf } from '../feature/data/backup/settings/schema.ts'
 import { confirmedKeep, readConfigMap } from '../feature/data/backup/settings/stored.ts'
 import type { VolumeSettings } from '../feature/data/backup/volume/model/settings.ts'
+import { dataDirectoryAt } from '../framework/data-directory.ts'
 import { backupSettings } from './backup-settings.ts'
 import type { MigratedCluster } from './migration.ts'
 
@@ -41,6 +42,7 @@ const cluster = (isConfirmed = false): MigratedCluster => ({
   view: localApi.registry.view(),
   client: localApi.client('system:skein:test'),
   store,
+  directory: dataDirectoryAt('/unused'),
   nodeName: 's1',
   isConfirmed,
 })

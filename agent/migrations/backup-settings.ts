@@ -72,4 +72,9 @@ function objections(cluster: MigratedCluster): string[] {
     : []
 }
 
-export const backupSettings: ObjectMigration = { name: 'backup-settings', plan, objections }
+export const backupSettings: ObjectMigration = {
+  name: 'backup-settings',
+  watchedConfigMaps: [formerSchedule.name, formerVolumes.name],
+  plan,
+  objections,
+}

@@ -73,10 +73,10 @@ test('the imports view shows what an import waits for', async () => {
   await visit.sees('abandoned')
 })
 
-test.each(['servers', 'mesh', 'node-removal', 'list/nodes'])('#/%s shows the servers and the leader', async (route) => {
+test('the Servers page shows the leader', async () => {
   await visit.go('features')
   await visit.sees('More features', 'h1')
-  await visit.go(route)
+  await visit.go('servers')
   await visit.sees('s1 is the leader')
 })
 

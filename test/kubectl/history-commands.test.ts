@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'bun:test'
 import { drainAndRemoveCall } from '../../agent/cluster/rpc.ts'
 import { scheduleCall } from '../../agent/feature/data/backup/rpc.ts'
-import { restoreWithOptionsCall, volumeScheduleCall } from '../../agent/feature/data/backup/volume/model/rpc.ts'
+import { restoreCall, volumeScheduleCall } from '../../agent/feature/data/backup/volume/model/rpc.ts'
 import { handle } from '../../agent/framework/admin-rpc.ts'
 import { Reconciler } from '../../agent/framework/reconciler.ts'
 import { configmaps, serviceaccounts } from '../../api/schema/generated/resources.ts'
@@ -38,7 +38,7 @@ t.adminCalls.add([
     await create('volumes')
     return { enabled: true, problems: [] }
   }),
-  handle(restoreWithOptionsCall, async function* () {
+  handle(restoreCall, async function* () {
     await create('restored')
     yield {}
   }),
@@ -53,7 +53,7 @@ t.adminCalls.add([
 
 test('undo --last reverts all calls of a skein command, and neither the command before it nor background work', async () => {
   await t.must('create', 'configmap', 'earlier')
-  await t.told('snapshot', 'schedule', '--every', '7h', '--volumes')
+  await t.told('backup', 'schedule', '--every', '7h', '--volumes')
   ended.resolve()
   await late
   expect(await t.told('log', 'cm/schedule')).toContain('skein:root')

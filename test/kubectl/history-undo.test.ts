@@ -61,7 +61,8 @@ test(
         const after = await state()
         if (Bun.deepEquals(before, after)) continue
         states.set(t.store.revision, after)
-        const { revision } = await t.history.reverse({ last: true }, false)
+        const { digest } = await t.history.reverse({ last: true }, true)
+        const { revision } = await t.history.reverse({ last: true, digest }, false)
         expect(await state()).toEqual(before)
         await undo(revision!)
         expect(await state()).toEqual(after)

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { monitoringObjects } from '../../agent/feature/operations/monitoring/manifests.ts'
-import { monitoringRisks } from '../../agent/feature/operations/monitoring/risks.ts'
 import { clusterrolebindings, clusterroles, nodes, pods } from '../../api/schema/generated/resources.ts'
 import type { ClusterRole, ClusterRoleBinding } from '../../api/schema/generated/types/rbac-v1.ts'
 import { hostPodStreams } from './host-pod-streams.ts'
@@ -51,9 +50,7 @@ test('a node tells its stats summary, its resource metrics and its pods, and no 
 
 test("the token of an external Prometheus reads a node's metrics, but not its logs or pods", async () => {
   const options = { cluster: 'c', credentials: '/', server: new URL('https://n') }
-  const objectsOf = (acceptsMetricsPermission: boolean) =>
-    monitoringObjects('default', { ...options, acceptsMetricsPermission })
-  const [role, binding] = objectsOf(true).slice(2) as [ClusterRole, ClusterRoleBinding]
+  const [role, binding] = monitoringObjects('default', options).slice(2) as [ClusterRole, ClusterRoleBinding]
   await t.client.resource(clusterroles).create(role)
   await t.client.resource(clusterrolebindings).create(binding)
   const read = (path: string) =>
@@ -61,8 +58,6 @@ test("the token of an external Prometheus reads a node's metrics, but not its lo
   for (const path of ['metrics', 'metrics/controller-manager']) expect((await read(path)).stdout).toBe(`${path} of n\n`)
   for (const path of ['logs/', 'pods', 'configz', 'metrics/../logs/'])
     expect((await read(path)).stderr).toContain('cannot get resource "nodes/proxy"')
-  const risksOf = (roles: object[]) => monitoringRisks(roles).risks.map(({ code }) => code)
-  expect([risksOf([role]), risksOf(objectsOf(false))]).toEqual([[], ['monitoring-reads-logs']])
 }, 60_000)
 
 test('logs -f stay open', async () => {

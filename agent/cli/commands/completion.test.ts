@@ -96,12 +96,12 @@ function describeShell(shell: keyof typeof askers): void {
     ['backup schedule --ev', ['--every']],
     // Not the flags of `skein restore`.
     ['backup restore --to', []],
-    ['monitoring board clu', ['cluster']],
+    ['monitoring dashboard clu', ['cluster']],
     ['start --join x --rec', ['--recovery-key-file']],
     ['help unin', ['uninstall']],
     // As bash takes it apart; the others get it whole.
     ...(shell === 'bash' ? ([['status --output = js', ['json']]] as [string, string[]][]) : []),
-    ['snapshot restore /etc/hostn', ['hostname']],
+    ['backup restore /etc/hostn', ['hostname']],
   ])('skein %s', (line, offered) => {
     const flags = {
       bash: ['--norc', '-c', askers.bash, shell],

@@ -138,7 +138,7 @@ export const command: CommandModule<InstallFlags> = {
     if (link) log.info(`${link} is now a link into ${directory.root}: keep it, because PersistentVolumes use that path`)
     // The configuration and the unit are readable by everybody.
     if (tokenText !== undefined && entry === 'joins') await writePrivateFile(directory.joinToken, `${tokenText}\n`)
-    // Earlier releases have no --config. After a downgrade the node then fails instead of running without its settings.
+    // With --config, the node fails if the file is missing, instead of running without its settings.
     const namesFile = file !== defaultConfigFile() || plan.entries.some(({ key }) => !firstStartKeys.includes(key))
     if (plan.edits.size > 0 || (namesFile && !existsSync(file))) await write()
     await recordMember(directory.root, file, log)

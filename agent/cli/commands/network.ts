@@ -49,10 +49,10 @@ const paths: Subcommand<Flags> = {
     if (context.output === 'text') {
       if (status?.podCidrs?.some((cidr) => cidr.includes(':')))
         lines.push('', `Pod ranges of this node: ${status.podCidrs.join(', ')}`)
-      // Edge nodes and earlier releases do not run BGP.
+      // Edge nodes do not run BGP.
       const bgp = await askNode(flags, listSessionsCall, { isLocal: true }).then(sessionsText, () => '')
       if (bgp) lines.push('', bgp)
-      // The running agent may be of an earlier release, which does not count traffic.
+      // The feature that counts traffic may not be running.
       const traffic = await askNode(flags, trafficCall, { days: 2 }).catch(() => undefined)
       if (traffic !== undefined) lines.push('', trafficText([traffic]))
     }

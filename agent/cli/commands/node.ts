@@ -27,7 +27,6 @@ const list: Subcommand<RunningNodeFlags & { awaited?: boolean }> = {
   name: 'list',
   summary: 'list the members of the cluster, and whether this node is connected to them',
   examples: { 'skein node list': 'Show each node with its state, site, version and addresses.' },
-  ignoredArguments: 1,
   declare(command) {
     command.option('--awaited', 'list the former members that have not rejoined since a restore or recovery')
   },
@@ -164,7 +163,7 @@ function seenFrom({ remote }: RunningNodeFlags, nodes: (ListedNode | AwaitedNode
   return nodes.map((node) => (remote && node.state === 'this node' ? { ...node, state: 'linked' } : node))
 }
 
-/** For a node of release 0.4.0, which reports no status. */
+/** For a node without a status, because the feature health is not running. */
 const linkWords: Record<string, string> = { linked: 'up', away: 'down' }
 
 function stateWord({ state, status }: Pick<ListedNode | AwaitedNode, 'state' | 'status'>): string {

@@ -64,13 +64,11 @@ test('quorum, links and remarks', () => {
         lastError: 'nobody answers',
       },
     ],
-    remarks: ['if server-1 dies, server-2 and server-3 cannot find each other again'],
   })
   expect(text.split('\n').slice(1)).toEqual([
     '  quorum         follower    led by server-1 in term 3; voters server-1, server-2; learners server-3',
     '  link server-1  connected   udp 51.10.0.1:6444, 4.3 ms, since 1970-01-01T00:00:01.000Z',
     '  link server-3  connecting  nobody answers',
-    '! if server-1 dies, server-2 and server-3 cannot find each other again',
   ])
 })
 

@@ -19,8 +19,6 @@ export function statusText(status: NodeStatus, featureRows: Hooks['statusRows'][
   if (quorum !== undefined) rows.push(['quorum', quorum.role, quorumText(quorum)])
   if (status.edge !== undefined) rows.push(edgeRow(status.edge))
   if (status.history !== undefined) rows.push(['history', 'kept', historyText(status.history)])
-  if (status.storageFormat?.canSwitch)
-    rows.push(['storage', 'classic', 'the compact format would write less to disk: see skein storage-format status'])
   if (upkeep !== undefined) rows.push(['upkeep', upkeep.freeBytes > 0 ? 'ok' : 'full', upkeepText(upkeep)])
   rows.push(...featureRows.flatMap((rowsOf) => rowsOf(status)))
   if (status.apiAddresses !== undefined) rows.push(['api address', 'shared', status.apiAddresses.join(', ')])
@@ -42,9 +40,7 @@ export function statusText(status: NodeStatus, featureRows: Hooks['statusRows'][
 /** The rows already show these, if they are about a component. */
 const componentCodes = [componentFailed.kind.code, componentStarting.kind.code]
 
-function warningLines({ node, parts, warnings, remarks = [], acknowledgements = [] }: NodeStatus): string[] {
-  // An agent of an older release has no codes.
-  if (warnings === undefined) return remarks.map((remark) => `! ${remark}`)
+function warningLines({ node, parts, warnings = [], acknowledgements = [] }: NodeStatus): string[] {
   const all = warnings.filter(
     ({ code, subject }) => !componentCodes.includes(code) || !parts.some(({ name }) => name === subject),
   )

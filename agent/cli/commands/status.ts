@@ -106,10 +106,8 @@ async function actOnWarnings(flags: StatusFlags, context: CommandContext): Promi
   return true
 }
 
-/** An agent of an older release, which still runs during an upgrade, reports no failures and only whether it knows a leader. */
 function isHealthy(status: NodeStatus): boolean {
-  const { quorum } = status
-  return unacknowledgedFailures(status) === 0 && quorum !== undefined && (quorum.hasQuorum ?? quorum.leader !== null)
+  return unacknowledgedFailures(status) === 0 && status.quorum?.hasQuorum === true
 }
 
 /** With `--watch`, each status is printed on one line. */

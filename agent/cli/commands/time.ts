@@ -4,7 +4,6 @@ import type { CommandGroup, Subcommand } from '../../framework/command.ts'
 
 const show: Subcommand<RunningNodeFlags> = {
   name: 'status',
-  aliases: ['show'],
   summary: "show cluster time, and the time that the nodes' clocks agree on",
   examples: { 'skein time status': 'Check whether cluster time is ahead of the clocks.' },
   async run(flags, _args, context) {
@@ -22,11 +21,7 @@ const correct: Subcommand<RunningNodeFlags> = {
   examples: { 'skein time correct': "Set cluster time back after a node's clock was ahead." },
   async preview(flags) {
     const { cluster, clocks } = await askNode(flags, showTimeCall)
-    return [
-      `set cluster time back from ${cluster} to ${clocks}`,
-      'delete the Kubernetes Events',
-      'prevent a downgrade to 0.1.0',
-    ]
+    return [`set cluster time back from ${cluster} to ${clocks}`, 'delete the Kubernetes Events']
   },
   async run(flags, _args, context) {
     const times = await askNode(flags, correctTimeCall)

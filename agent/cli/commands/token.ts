@@ -15,7 +15,6 @@ const add: Subcommand<RunningNodeFlags & TokenFlags> = {
     'skein token add --edge --site shop-12':
       'Create a token for a server in shop-12 that may see only the Secrets of its own pods.',
   },
-  ignoredArguments: 1,
   declare: (command) => declareTokenFlags(command, 1),
   async run(flags, _args, context) {
     const { token, warning } = await requestToken(flags)
@@ -30,8 +29,6 @@ const list: Subcommand<RunningNodeFlags> = {
   name: 'list',
   summary: 'list the join tokens, with their expiry and use count',
   examples: { 'skein token list': 'Show which tokens are still valid.' },
-  ignoredFlags: ['--ttl', '--uses'],
-  ignoredArguments: 1,
   async run(flags, _args, context) {
     const tokens = await askNode(flags, listTokensCall)
     context.print(context.output === 'json' ? JSON.stringify(tokens, undefined, 2) : tokensText(tokens))
@@ -45,7 +42,6 @@ const remove: Subcommand<RunningNodeFlags> = {
   summary: 'revoke a join token',
   description: 'Nodes that have already joined with the token stay in the cluster.',
   examples: { 'skein token remove 3f9a1c0b7d2e': 'Revoke the token with this ID.' },
-  ignoredFlags: ['--ttl', '--uses'],
   declare(command) {
     command.argument('<id>', 'ID of the token, as skein token list shows it')
   },

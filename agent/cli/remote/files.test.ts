@@ -105,8 +105,8 @@ test('a snapshot is saved on the laptop, unless its stream breaks', async () => 
     }),
   )
   const file = join(laptop.home, 'snapshot')
-  expect([(await laptop.skein('snapshot', 'save', file, '--plain'))[0], existsSync(file)]).toEqual(['1', false])
-  await laptop.skein('snapshot', 'save', file)
+  expect([(await laptop.skein('backup', 'save', file, '--plain'))[0], existsSync(file)]).toEqual(['1', false])
+  await laptop.skein('backup', 'save', file)
   expect(readFileSync(file).equals(archive)).toBe(true)
 })
 

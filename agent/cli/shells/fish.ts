@@ -5,7 +5,7 @@ import { type CompletionValue, flagsOf, pathOf, valueOfArgument, valueOfFlag } f
 /**
  * One `complete` line for each command, flag and argument. Their conditions match the position on the command line, which is a
  * command's path and the number of arguments after it, such as `/token/add 0`. fish's own `__fish_seen_subcommand_from` would
- * mistake `skein snapshot restore` for `skein restore`.
+ * mistake `skein backup restore` for `skein restore`.
  */
 export function fishCompletion(program: Command): string {
   const commands = commandsBelow(program)

@@ -1,7 +1,7 @@
 /** Turns the commands' declarations into commander's tree, which parsing, help, completions and the manual page all read. */
 
 import { Command, Option } from 'commander'
-import type { CommandGroup, CommandModule, CommandName, Examples, Subcommand } from '../command.ts'
+import type { CommandGroup, CommandModule, CommandName, Examples } from '../command.ts'
 import { otherSpellings } from './spellings.ts'
 import { declareConfirmation, declareNamespaceOfNames } from './standard-flags.ts'
 
@@ -64,7 +64,7 @@ export function declareCommand(
     declareNamespaceOfNames(command)
     if (module.preview) declareConfirmation(command)
     group?.declare?.(command)
-    if (command.callsNode && !module.isLocal && !group?.isLocal) declareTarget(command, module)
+    if (command.callsNode && !module.isLocal && !group?.isLocal) declareTarget(command)
     command.examples = module.examples
   }
   command.addHelpText('after', () => helpAfterFlags(command))
@@ -75,11 +75,8 @@ const targetHeading = 'Cluster and node:'
 /** A command that has these flags works from any machine. */
 export const isTargetFlag = (option: Option): boolean => option.helpGroupHeading === targetHeading
 
-function declareTarget(
-  command: Command,
-  { ignoredFlags = [] }: CommandModule & Pick<Subcommand, 'ignoredFlags'>,
-): void {
-  const taken = [...command.options.map(({ long }) => long), ...ignoredFlags]
+function declareTarget(command: Command): void {
+  const taken = command.options.map(({ long }) => long)
   const options = [
     new Option('--kubeconfig <file>', 'use this kubeconfig or profile instead of the node on this machine'),
     new Option('--context <name>', 'use this context of the kubeconfig'),

@@ -62,6 +62,6 @@ export async function refusalOf(response: Response, { name }: ClusterConnection)
   if (status === 401)
     return new RemoteCallError(401, `${name} does not accept these credentials: they have expired or were revoked`)
   const { message, error } = Object(await response.json().catch(() => undefined))
-  const unserved = `${name} does not serve this request (HTTP ${status}): it is not Skein, or runs an older release`
+  const unserved = `${name} does not serve this request (HTTP ${status}): it is not a Skein cluster`
   return new RemoteCallError(status, String(message ?? error ?? unserved))
 }

@@ -44,7 +44,7 @@ test('pods survive the end of the agent', () => {
   expect(text).toContain('\nKillMode=process\n')
   expect(text).toContain('\nDelegate=yes\n')
   expect(text).toContain('\nType=notify\n')
-  // Neither an upgrade's candidate nor an earlier release would send the keep-alive.
+  // An upgrade's candidate would not send the keep-alive.
   expect(text).not.toContain('WatchdogSec')
   expect(text).toContain('\nWatchdogSignal=SIGKILL\n')
 })

@@ -1,6 +1,6 @@
 /**
  * Lets systemd restart an agent whose event loop hangs. The watchdog is enabled at run time and not by `WatchdogSec`,
- * because the unit also runs an upgrade's supervisor and earlier releases, which send no keep-alives.
+ * because the unit also runs an upgrade's supervisor, which sends no keep-alives.
  */
 import { setAlignedInterval } from '../../../mesh/clock/aligned-interval.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'

@@ -16,7 +16,6 @@ import { readSecretText } from '../../../framework/command/secret-file.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
 import { type CommandContext, CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
 import { dataDirectoryAt } from '../../../framework/data-directory.ts'
-import { isEncrypted } from './archive/encryption.ts'
 import { decryptionKeyOf, type RestoreOptions, restoreSnapshot, writeSnapshot } from './archive/snapshot.ts'
 import { parseAddress } from './destination/address.ts'
 import type { Destination } from './destination/destination.ts'
@@ -59,7 +58,6 @@ const credentialsFlag = [
   '--snapshots-credentials <file>',
   'file with the credentials for the SFTP or S3 server',
 ] as const
-const restoreFlags = ['--recovery-key-file', '--name', '--snapshots-credentials']
 
 const list: Subcommand<DestinationFlags> = {
   name: 'list',
@@ -71,7 +69,6 @@ const list: Subcommand<DestinationFlags> = {
       'List the backups in a bucket. This needs no running node.',
   },
   configured: ['snapshots-credentials'],
-  ignoredFlags: ['--plain', '--recovery-key-file', '--name'],
   declare(command) {
     command
       .argument('[directory]', 'list only this local directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX')
@@ -90,7 +87,6 @@ const take: Subcommand<RunningNodeFlags> = {
   description:
     'The backup counts towards the number that is kept. The exit status is 1 if a destination failed. An unreachable node is only reported.',
   examples: { 'skein backup take': 'Take a backup and show where it was stored.' },
-  ignoredFlags: ['--plain', ...restoreFlags],
   async run(flags, _args, context) {
     const taken = await askNode(flags, takeSnapshotCall)
     const { snapshots, problems, silentNodes = 0 } = await askNode(flags, listSnapshotsCall)
@@ -109,7 +105,6 @@ const schedule: Subcommand<ScheduleFlags> = {
       'Also back up the data of volumes with each cluster backup, at up to 2 MB per second.',
     'skein backup schedule': 'Show the schedule.',
   },
-  ignoredFlags: ['--plain', ...restoreFlags],
   declare(command) {
     command
       .option('--every <duration>', 'interval between backups, or never (initially 1d)')
@@ -151,7 +146,6 @@ const check: Subcommand<RunningNodeFlags> = {
   summary: 'verify the newest backup with a trial restore',
   description: 'The restored data is compared with the running cluster. The cluster is not changed.',
   examples: { 'skein backup check': 'Run the weekly trial restore now.' },
-  ignoredFlags: ['--plain', ...restoreFlags],
   async run(flags, _args, context) {
     const checked = await askNode(flags, checkSnapshotsCall)
     const lines = checked.map(
@@ -169,7 +163,6 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
   description:
     'The file is encrypted like a scheduled backup, so a restore needs the recovery key. The contents of volumes are not included.',
   examples: { 'skein backup save /var/backups/skein.snapshot': 'Back up the cluster to this file.' },
-  ignoredFlags: restoreFlags,
   declare(command) {
     command
       .argument('<file>', 'file to write')
@@ -179,14 +172,13 @@ const save: Subcommand<RunningNodeFlags & { plain?: boolean }> = {
     const { plain = false } = flags
     const file = outputFile(path)
     const sizeBytes = await writeSnapshot(nodeBytes(flags, saveSnapshotCall, { plain }), file)
-    const isWhollyEncrypted = isEncrypted(await Bun.file(file).slice(0, 8).bytes())
-    const otherwise = plain
-      ? "not encrypted, and it has the cluster's keys"
-      : 'most objects are not encrypted, because the node runs an earlier release'
+    const protection = plain
+      ? "not encrypted, and it has the cluster's keys: keep the file secret"
+      : 'encrypted with the recovery key'
     context.print(
       context.output === 'json'
         ? JSON.stringify({ file, sizeBytes, isSealed: !plain })
-        : `${file}: ${sizeBytes} bytes; ${isWhollyEncrypted ? 'encrypted with the recovery key' : `${otherwise}: keep the file secret`}`,
+        : `${file}: ${sizeBytes} bytes; ${protection}`,
     )
     return 0
   },
@@ -204,7 +196,6 @@ const restore: Subcommand<RestoreFlags> = {
       'Restore the newest backup in a bucket.',
   },
   configured: ['name', 'snapshots-credentials'],
-  ignoredFlags: ['--plain'],
   declare(command) {
     command
       .argument('<file>', 'a backup, or for the newest one a directory, sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX')

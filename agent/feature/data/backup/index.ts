@@ -1,4 +1,4 @@
 export { saveEncryptedSnapshot } from './archive/snapshot.ts'
-export { takeSnapshot } from './take.ts'
+export { takeExtraBackup, takeSnapshot } from './take.ts'
 export { volumeScheduleCall } from './volume/model/rpc.ts'
 export { announcedStores } from './volume/store/announcement.ts'

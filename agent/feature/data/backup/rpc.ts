@@ -4,7 +4,7 @@ import { field } from '../../../framework/request-schema.ts'
 import type { CheckResult } from './scheduled/repository.ts'
 import type { Listing } from './shared/snapshots.ts'
 
-/** Streams a snapshot of the current state. With `plain`, it is not encrypted. Up to 0.5.0, only its keyring ever was. */
+/** Streams a snapshot of the current state. With `plain`, it is not encrypted. */
 export const saveSnapshotCall = adminCall('snapshot', { plain: field.optional(field.boolean) })
   .withoutHistory()
   .streamsBytes()
@@ -15,6 +15,9 @@ export const takeSnapshotCall = adminCall('snapshot-take')
   .forOperators()
   .withoutHistory()
   .returns<{ name: string }>()
+
+/** The same for a snapshot that does not displace a scheduled one. */
+export const takeExtraSnapshotCall = adminCall('snapshot-take-extra').withoutHistory().returns<{ name: string }>()
 
 export const listSnapshotsCall = adminCall('snapshot-list').reads().delegable().returns<Listing>()
 

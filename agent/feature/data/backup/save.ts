@@ -6,7 +6,7 @@ import { saveSnapshotCall } from './rpc.ts'
 
 type Needs = Required<Omit<SnapshotSources, 'store'>> & { cluster: OpenCluster }
 
-/** Serves `skein snapshot save`. */
+/** Serves `skein backup save`. */
 export function snapshotHandlers(sources: SnapshotSources): AdminHandler[] {
   return [
     handle(saveSnapshotCall, async function* ({ plain = false }) {

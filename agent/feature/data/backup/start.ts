@@ -15,7 +15,14 @@ import { gauge } from '../../../framework/metrics.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { TrafficAttribution } from '../../../framework/traffic-attribution.ts'
 import type { backupFlags } from './flags.ts'
-import { checkSnapshotsCall, listSnapshotsCall, pruneSnapshotsCall, scheduleCall, takeSnapshotCall } from './rpc.ts'
+import {
+  checkSnapshotsCall,
+  listSnapshotsCall,
+  pruneSnapshotsCall,
+  scheduleCall,
+  takeExtraSnapshotCall,
+  takeSnapshotCall,
+} from './rpc.ts'
 import type { SnapshotFeed } from './scheduled/feed.ts'
 import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
@@ -121,7 +128,6 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     return keeper
   }
   servePeerCalls(tunnels, open)
-  cluster.levels.takeSnapshot = async () => (await open()).take({ isExtra: true })
   const isInUse = flagged.length > 0 || existsSync(directory.snapshots)
   const situation = existsSync(directory.snapshotDue) ? 'restored' : isInUse ? 'inUse' : 'usual'
   const reconciler = new Reconciler({
@@ -181,6 +187,7 @@ function adminHandlers(sources: Sources, open: () => Promise<SnapshotScheduler>)
   const requests = () => import('./settings/requests.ts')
   return [
     handle(takeSnapshotCall, async () => ({ name: await (await open()).take() })),
+    handle(takeExtraSnapshotCall, async () => ({ name: await (await open()).take({ isExtra: true }) })),
     handle(listSnapshotsCall, async () => (await open()).list()),
     handle(pruneSnapshotsCall, async () => ({ problems: await (await open()).pruneEverywhere() })),
     handle(checkSnapshotsCall, async () => (await open()).check()),

@@ -1,6 +1,6 @@
 import type { AdminRegistry } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
-import { takeSnapshotCall } from './rpc.ts'
+import { takeExtraSnapshotCall, takeSnapshotCall } from './rpc.ts'
 import type { SnapshotRepositoryOptions } from './scheduled/repository.ts'
 
 interface Sources extends Omit<SnapshotRepositoryOptions, 'folder'> {
@@ -18,4 +18,11 @@ export async function takeSnapshot(sources: Sources): Promise<string> {
   const { SnapshotRepository } = await import('./scheduled/repository.ts')
   const name = await new SnapshotRepository({ ...sources, folder: sources.directory.snapshots }).take()
   return `${name} on ${sources.assignment.nodeName}`
+}
+
+/** Takes a backup that does not count towards `keep`, and returns its name. Rejects if the backup feature is not running. */
+export async function takeExtraBackup(admin: Pick<AdminRegistry, 'call'>): Promise<string> {
+  const taken = await admin.call(takeExtraSnapshotCall)
+  if (!taken) throw new Error('the feature backup is not running')
+  return taken.name
 }

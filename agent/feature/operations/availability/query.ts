@@ -28,8 +28,7 @@ export function reportOf(
   const missing = asked.filter((name) => !records.some(({ node }) => node === name))
   const full = records.filter(({ isFull }) => isFull).map(({ node }) => node)
   const notes = [
-    missing.length > 0 &&
-      `the records of ${namesText(missing)} are missing (unreachable, starting, or an older release)`,
+    missing.length > 0 && `the records of ${namesText(missing)} are missing (unreachable or starting)`,
     full.length > 0 && `the record is full on ${namesText(full)}, so some addresses or workloads are left out`,
   ]
   return {

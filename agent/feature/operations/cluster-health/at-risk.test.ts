@@ -8,7 +8,7 @@ import { withRisks } from './at-risk.ts'
 import { describeAlone } from './incident/describe.ts'
 import { byFailover } from './shared/failovers.ts'
 import { brokenOf, type ClusterHealth, type Loss } from './shared/health.ts'
-import { healthText, withUnchecked } from './text.ts'
+import { healthText } from './text.ts'
 
 const healthy: ClusterHealth = {
   cluster: 'c',
@@ -19,6 +19,8 @@ const healthy: ClusterHealth = {
   sites: [],
   incidents: [],
   unknown: [],
+  risks: [],
+  losses: [],
 }
 
 test('a risk changes the first line until it is accepted, but never the state', () => {
@@ -62,11 +64,6 @@ test.each([
     { name: 'b', rendezvous },
   ]
   expect(accessRisks(members, profiles).risks).toHaveLength(count)
-})
-
-test('a node of release 0.4.0 has not checked risks and losses', () => {
-  expect(healthText(withUnchecked(healthy))).toMatch(/not fully checked.*risks and losses were not checked/s)
-  expect(withUnchecked({ ...healthy, risks: [] }).unknown).toEqual([])
 })
 
 test('an acknowledged loss is not broken', () => {

@@ -1,10 +1,10 @@
 import { printResult } from '../../../framework/command/print-result.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
-import { CommandError, type CommandModule } from '../../../framework/command.ts'
+import type { CommandModule } from '../../../framework/command.ts'
 import { pastOf } from './past.ts'
 import { healthCall } from './rpc.ts'
 import type { HealthState } from './shared/health.ts'
-import { healthText, withRoles, withUnchecked } from './text.ts'
+import { healthText, withRoles } from './text.ts'
 
 const exitStatuses: Record<HealthState, number> = { healthy: 0, critical: 1, warning: 3, unknown: 4 }
 
@@ -27,9 +27,7 @@ export const command: CommandModule<RunningNodeFlags & { all?: boolean; past?: b
   async run(flags, _args, context) {
     const { namespace } = flags
     if (flags.past) return printResult(context, ...(await pastOf(flags, namespace, flags.all)))
-    const health = withUnchecked(await askNode(flags, healthCall, { namespace }))
-    if (namespace !== undefined && health.namespace === undefined)
-      throw new CommandError(`${health.node} runs an older release, which cannot show the health of a namespace`)
+    const health = await askNode(flags, healthCall, { namespace })
     const hasKubeconfig = flags.remote?.isSocket === false
     printResult(context, health, healthText(hasKubeconfig ? withRoles(health) : health, flags.all))
     return exitStatuses[health.state] ?? exitStatuses.unknown

@@ -35,7 +35,7 @@ export async function currentStates(
       const response = sightingsCall.ask(mesh.tunnels, mesh.roster.nodeNamed(name)!.key, {})
       return await within(timeoutMs, response, () => new Error('no response'))
     } catch {
-      // Release 0.4.0 refuses the call, but its link is open afterwards.
+      // A node that is starting refuses the call, but its link is open afterwards.
       unanswered.add(name)
       return []
     }

@@ -44,10 +44,11 @@ const health: ClusterHealth = {
   time: '2030-01-01T00:00:00Z',
   state: 'critical',
   hasQuorum: true,
-  sites: [{ name: 'bank', state: 'healthy', nodes: [] }],
+  sites: [{ name: 'bank', state: 'healthy', status: { state: 'up', evidence: '' }, nodes: [] }],
   incidents: [down, ...warnings.map(alone)],
   unknown: ['the pods of bank/deployment/new are still starting'],
   risks: warnings.map((one) => ({ ...one, id: 'any bank', accepted: false })),
+  losses: [],
 }
 
 test('a namespace gets its own problems, and no word of another namespace', () => {

@@ -21,7 +21,7 @@ export async function pastOf(flags: RunningNodeFlags, namespace?: string, isFull
   ])
   const availability = recorded.status === 'fulfilled' ? recorded.value : undefined
   const incidents = resolved.status === 'fulfilled' ? resolved.value : undefined
-  // A node of release 0.5.0 has only incidents, and a tenant may see only availability.
+  // Either feature may be down, and a tenant may see only availability.
   if (recorded.status === 'rejected' && (!incidents || !(recorded.reason instanceof CommandError)))
     throw recorded.reason
   const blocks = [

@@ -3,14 +3,7 @@ import { nodeSilent } from '../../../cluster/warnings.ts'
 import { type Warning, warningIdOf, warningKey } from '../../../framework/warning.ts'
 import { featureFailed } from '../../../framework/warnings.ts'
 import { nodeWithoutRuntime } from '../../../node/repair/warnings.ts'
-import {
-  clockSkew,
-  cpuStarved,
-  diskSpaceLow,
-  linkUnstable,
-  storeFailing,
-  votersUnreachable,
-} from '../../../node/status/warnings.ts'
+import { clockSkew, cpuStarved, diskSpaceLow, linkUnstable, storeFailing } from '../../../node/status/warnings.ts'
 import { podsCannotStart } from '../../../worker/runtime/warnings.ts'
 import { snapshotUploadFailed } from '../../data/backup/scheduled/warnings.ts'
 import { volumeBackupFailed } from '../../data/backup/volume/model/warnings.ts'
@@ -115,12 +108,6 @@ test("a cut does not hide the takeover that a neighbour's death needs", () => {
     { id: 'site-cut-off a' },
     { id: 'node-silent a2', remedy: expect.stringContaining('certainly off, run skein site takeover') },
   ])
-})
-
-test('warnings of release 0.4.0 name their nodes in the subject', () => {
-  const old = [votersUnreachable(5, ['a2', 'b2'], true), volumeCopyStale('shop/x', 'a2', 'incomplete')]
-  const o1 = [nodeSilent('a2'), nodeSilent('b2'), ...old.map(({ aboutNodes: _, ...rest }) => rest)]
-  expect(idsOf(seen({ o1 }))).toEqual(['node-silent a2', 'node-silent b2'])
 })
 
 test('a fault explains nothing that is older, and nothing at all once it is acknowledged', () => {

@@ -36,13 +36,18 @@ export function clusterHealth(
     const listed = members.map((one) => ({
       name: one.name,
       state: nodeState(one),
-      status: states.servers.get(one.name),
+      status: states.servers.get(one.name)!,
       voter: one.isVoter,
       version: one.version,
     }))
     const isCutOff = own.some(({ code, state }) => code === 'site-cut-off' && state === 'open')
     const isUnsure = listed.some(({ state }) => state === 'unknown')
-    return { name, state: isCutOff ? 'cut-off' : stateOf(own, isUnsure), status: states.sites.get(name), nodes: listed }
+    return {
+      name,
+      state: isCutOff ? 'cut-off' : stateOf(own, isUnsure),
+      status: states.sites.get(name)!,
+      nodes: listed,
+    }
   })
   const unreported = nodes.filter((node) => nodeState(node) === 'unknown').map(({ name }) => name)
   const unknown = [

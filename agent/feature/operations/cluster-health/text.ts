@@ -32,22 +32,15 @@ function durationText(from: string, to: string): string {
   return minutes < 2880 ? `${Math.floor(minutes / 60)}h` : `${Math.floor(minutes / 1440)}d`
 }
 
-/** A node of release 0.4.0 does not know what it leaves out. */
-export function withUnchecked(health: ClusterHealth): ClusterHealth {
-  if (health.risks) return health
-  const note = `risks and losses were not checked, because ${health.node} runs an older release`
-  return { ...health, unknown: [...health.unknown, note] }
-}
-
 /** For a user with a kubeconfig. Root on a server needs no role. */
 export function withRoles(health: ClusterHealth): ClusterHealth {
   const named = <Entry extends { remedy: string }>(one: Entry): Entry => ({ ...one, remedy: withNeeds(one.remedy) })
   const { incidents, risks, losses } = health
-  return { ...health, incidents: incidents.map(named), risks: risks?.map(named), losses: losses?.map(named) }
+  return { ...health, incidents: incidents.map(named), risks: risks.map(named), losses: losses.map(named) }
 }
 
 export function healthText(health: ClusterHealth, isFull = false): string {
-  const { cluster, namespace, node, sites, risks = [], losses = [], unknown, hasQuorum } = health
+  const { cluster, namespace, node, sites, risks, losses, unknown, hasQuorum } = health
   const nodes = sites.flatMap((site) => site.nodes)
   const voters = `${upText(nodes.filter(({ voter }) => voter))} voters up${hasQuorum ? '' : ', no quorum'}`
   const broken = brokenOf(health).map((one) => incidentLines(one, health, isFull))
@@ -77,7 +70,7 @@ export function healthText(health: ClusterHealth, isFull = false): string {
 const countText = (count: number, one: string, many: string): string[] =>
   count === 0 ? [] : [`${count} ${count === 1 ? one : many}`]
 
-function headline({ state, risks = [], losses = [], unknown }: ClusterHealth): string {
+function headline({ state, risks, losses, unknown }: ClusterHealth): string {
   const caveats = [
     ...countText(losses.length, 'loss', 'losses'),
     ...countText(risks.filter(({ accepted }) => !accepted).length, 'risk', 'risks'),

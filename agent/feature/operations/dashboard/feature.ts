@@ -6,7 +6,6 @@ export const dashboard = defineFeature({
   commands: [
     {
       name: 'dashboard',
-      aliases: ['page'],
       summary: 'open the web dashboard with a sign-in link',
       load: () => import('./command.ts'),
     },

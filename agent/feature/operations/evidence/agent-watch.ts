@@ -29,7 +29,6 @@ export async function watchAgent(
   if (previous) {
     const restartedMs = nowMs()
     const ending = await endingOf(previous, run, restartedMs)
-    // It is no cause of its own, because release 0.4.0 refuses unknown causes.
     if (hungAgent?.pid === previous.pid) ending.lines = [...(ending.lines ?? []), hungAgent.reason]
     await exchange.record({ id: previous.id, restartedMs, ...ending })
   }

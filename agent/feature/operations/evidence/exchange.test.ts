@@ -21,8 +21,8 @@ test('a crash is sent once within the site, and is found while its node is down'
   expect(await t.node('s1').exchange.find(query)).toEqual({ evidence: [], unreachable: ['s3', 's2'] })
 })
 
-test.each(['away', 'older', 'unwritable'])('another site holds it if the neighbour is %s', async (state) => {
-  await using t = await evidenceNodes({ older: state === 'older' ? 's2' : '' })
+test.each(['away', 'starting', 'unwritable'])('another site holds it if the neighbour is %s', async (state) => {
+  await using t = await evidenceNodes({ starting: state === 'starting' ? 's2' : '' })
   if (state === 'away') t.network.cut('s2')
   if (state === 'unwritable') for (const name of ['s2', 's3']) writeFileSync(join(t.directory, name), '')
   await t.node('s3').report(crashOf('web'))

@@ -96,7 +96,7 @@ export class EvidenceExchange {
       const response = findCall.ask(this.#options.peers.tunnels, peer.key, query)
       return (await within(findTimeoutMs, response, () => new Error('late'))).slice(0, maxFound).map(parseEvidence)
     } catch (error) {
-      // A holder of an earlier release has no evidence. The node itself may have had crashes that nobody recorded.
+      // A holder without this feature has no evidence. The node itself may have had crashes that nobody recorded.
       return error instanceof UnknownPurposeError && peer.name !== query.node ? [] : undefined
     }
   }

@@ -8,7 +8,7 @@ import type { Notice } from './shared/results.ts'
 
 export function failureNotice(node: string, error: Error): Notice {
   if (error instanceof UnknownPurposeError) {
-    const text = `${node} runs an older release or is still starting, so its logs are missing: use kubectl logs for its present pods`
+    const text = `${node} is still starting, or its log search has failed, so its logs are missing: use kubectl logs for its present pods`
     return { reason: 'older-release', node, text }
   }
   const cause = printable(error.message).slice(0, 200)

@@ -24,8 +24,6 @@ interface Flags extends RunningNodeFlags {
 
 const outsideCredentials = '/etc/prometheus/skein'
 
-const scrapeFlags = ['--namespace', '--server', '--credentials', '--remote-write']
-
 function declareScrapeFlags(command: Command): void {
   command
     .option('-n, --namespace <name>', 'namespace in which Prometheus and Grafana run', 'monitoring')
@@ -76,18 +74,15 @@ const alertRules: Subcommand = {
   name: 'rules',
   summary: 'print the Prometheus alert rules',
   examples: { 'skein monitoring rules > skein-rules.yaml': 'Write the rules to a file.' },
-  ignoredFlags: scrapeFlags,
   run: (_flags, _args, context) => print(rules, context),
 }
 
 const dashboard: Subcommand = {
   name: 'dashboard',
-  aliases: ['board'],
   summary: 'print a Grafana dashboard as JSON',
   examples: {
     'skein monitoring dashboard cluster > cluster.json': 'Write a dashboard that you can import into Grafana.',
   },
-  ignoredFlags: scrapeFlags,
   declare(command) {
     const name = choice('dashboard', grafanaDashboardNames)
     name.description = 'name of the dashboard'
@@ -122,8 +117,8 @@ async function setupOf(flags: Flags) {
   const server = urlOf('--server', flags.server, ['https:'], 'https://server-1:6443')
   const remoteWrite = urlOf('--remote-write', flags.remoteWrite, ['https:', 'http:'], 'https://archive/api/v1/write')
   const { credentials = server ? outsideCredentials : podCredentials } = flags
-  const { cluster, operated, acceptsMetricsPermission } = await askNode(flags, monitoringSetupCall, { namespace })
-  return { options: { cluster, server, credentials, remoteWrite, acceptsMetricsPermission }, operated }
+  const { cluster, operated } = await askNode(flags, monitoringSetupCall, { namespace })
+  return { options: { cluster, server, credentials, remoteWrite }, operated }
 }
 
 /** The error does not repeat the text, which may contain a password. */

@@ -10,7 +10,6 @@ export const monitoring = defineFeature({
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./risks.ts')],
   load: () => import('./start.ts'),
   edge: {
     note: 'Serves its own metrics with those of the kubelet.',

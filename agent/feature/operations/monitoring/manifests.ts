@@ -17,19 +17,14 @@ import {
 
 const name = 'skein-monitoring'
 
-export function monitoringObjects(
-  namespace: string,
-  options: ScrapeOptions & { acceptsMetricsPermission?: boolean },
-  operated?: OperatedPrometheus,
-): object[] {
+export function monitoringObjects(namespace: string, options: ScrapeOptions, operated?: OperatedPrometheus): object[] {
   const metadata = { name, namespace }
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata }
   if (options.server) {
     const annotations = { 'kubernetes.io/service-account.name': name }
     const type = 'kubernetes.io/service-account-token'
     const token = { apiVersion: 'v1', kind: 'Secret', type, metadata: { ...metadata, annotations } }
-    const pages = options.acceptsMetricsPermission ? 'nodes/metrics' : 'nodes/proxy'
-    return [account, token, ...rights(namespace, name, ['nodes'], pages)]
+    return [account, token, ...rights(namespace, name, ['nodes'], 'nodes/metrics')]
   }
   if (operated) {
     const discovered = ['nodes', 'services', 'endpoints', 'pods']

@@ -9,6 +9,6 @@ export const monitoringSetupCall = adminCall('monitoring', { namespace: field.st
   .returns<{
     cluster: string
     operated?: OperatedPrometheus
-    /** Every node's API serves metrics for the permission `nodes/metrics`. Absent in release 0.5.0. */
-    acceptsMetricsPermission?: boolean
+    /** Without it, the command of release 0.6.0 grants `nodes/proxy` instead of `nodes/metrics`. */
+    acceptsMetricsPermission: true
   }>()

@@ -1,10 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import type { LocalApi } from '../../../../api/local/local-api.ts'
-import { isEdgeNode } from '../../../../api/object/edge-node.ts'
 import { formatMetrics, type MetricSample } from '../../../../api/resource/metrics.ts'
-import { clusterroles, nodes } from '../../../../api/schema/generated/resources.ts'
-import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { ClusterRole } from '../../../../api/schema/generated/types/rbac-v1.ts'
 import type { ApiMonitoring } from '../../../../api/server/monitoring/monitoring.ts'
 import type { LiveKeyring } from '../../../../mesh/identity/keys/live-keyring.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
@@ -19,10 +15,8 @@ import { gauge } from '../../../framework/metrics.ts'
 import { release } from '../../../framework/release.ts'
 import type { OverlayAddress } from '../../../network/overlay-address.ts'
 import type { AgentPorts } from '../../../network/ownership/agent-ports.ts'
-import { reportOf } from '../../../network/ownership/node-report.ts'
 import { proxyMetrics } from '../../../network/services/metrics.ts'
 import { diskMetrics, processMetrics } from './process-metrics.ts'
-import { monitoringRisks } from './risks.ts'
 import { monitoringSetupCall } from './rpc.ts'
 
 interface Needs extends ComponentSources {
@@ -53,17 +47,16 @@ export async function start(node: Needs): Promise<Started> {
     'metrics/proxy': () => text(proxyMetrics()),
   })
   const metrics = () => [...nodeMetrics(node), ...clientMetrics('apiserver'), ...processMetrics()]
-  const risks = () => monitoringRisks(node.localApi.registry.view().list(clusterroles) as ClusterRole[])
   if (ownPorts.kubelet === undefined) {
     log.warn("another program uses the kubelet port 10250: this node's metrics are served only through the API")
-    return { metrics, risks, admin: adminOf(node) }
+    return { metrics, admin: adminOf(node) }
   }
   const address = { host: addresses.node, port: ownPorts.kubelet, nodeName: assignment.nodeName }
   let port: ReturnType<ApiMonitoring['openKubeletPort']> | undefined
   await node.overlayAddress.whenAssigned(() => {
     port = apiMonitoring.openKubeletPort(address)
   })
-  return { metrics, risks, admin: adminOf(node), stop: async () => port?.stop() }
+  return { metrics, admin: adminOf(node), stop: async () => port?.stop() }
 }
 
 /** An edge node runs no control plane, so those endpoints are empty. Its own metrics are served with the kubelet's. */
@@ -91,11 +84,7 @@ function adminOf({ assignment, localApi }: Needs): AdminHandler[] {
     handle(monitoringSetupCall, async ({ namespace }) => {
       const { operatedPrometheus } = await import('./installed.ts')
       const operated = await operatedPrometheus(localApi.client('system:apiserver'), namespace)
-      const all = localApi.registry.view().list(nodes) as Node[]
-      const acceptsMetricsPermission = all.every(
-        (node) => isEdgeNode(node) || reportOf(node).version === release.version,
-      )
-      return { cluster: assignment.clusterName, operated, acceptsMetricsPermission }
+      return { cluster: assignment.clusterName, operated, acceptsMetricsPermission: true as const }
     }),
   ]
 }

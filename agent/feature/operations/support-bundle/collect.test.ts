@@ -48,7 +48,7 @@ test('a node with a damaged store and no agent still gets a report, without host
   expect(JSON.stringify(result)).not.toContain('hidden')
 }, 60_000)
 
-test('offline nodes and older releases are distinguished', async () => {
+test('offline nodes and starting nodes are distinguished', async () => {
   const peers = {
     links: { self: 'self', status: () => [{ peer: 'old', state: 'connected' }] },
     tunnels: { open: () => Promise.reject(new UnknownPurposeError()) },

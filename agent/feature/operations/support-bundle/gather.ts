@@ -49,7 +49,7 @@ export async function gather(request: Request, wanted?: string[]): Promise<{ nod
   return { cluster, nodes: await Promise.all(selected.map((node) => slots.run(() => collect(node)))) }
 }
 
-/** Returns false if the agent cannot do it, because it is older, still starting, or has a full disk. */
+/** Returns false if the agent cannot do it, because it is still starting, or has a full disk. */
 function flushStore({ adminSocket }: DataDirectory): Promise<boolean> {
   return within(15_000, askAdmin(adminSocket, flushStoreCall), () => new Error('timeout')).then(
     () => true,

@@ -32,7 +32,7 @@ export class StateReader {
   }
 
   async *#entries(prefix: StatePrefix): AsyncGenerator<KeyValue> {
-    // The agent may be stopped, hanging or of an earlier release, or its store may have failed.
+    // The agent may be stopped or hanging, or its store may have failed.
     let page = this.#usesAgent ? await this.#page(prefix).catch(() => undefined) : undefined
     this.#usesAgent = page !== undefined
     if (page === undefined) return yield* this.#entriesOnDisk(prefix)

@@ -16,8 +16,7 @@ export interface NodeResult extends Report {
 export const concurrentNodes = 4
 const remedies = {
   offline: 'the node is unreachable; run skein support-bundle on it',
-  'older-release':
-    'the node runs an older release or is starting; copy this executable to it and run skein support-bundle there',
+  'older-release': 'the node is still starting, or this feature has failed there; run skein support-bundle on it',
 }
 
 export function selectNodes(names: string[], wanted: string[] | undefined): string[] {

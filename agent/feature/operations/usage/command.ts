@@ -35,7 +35,7 @@ export const command: CommandModule<RunningNodeFlags & { node?: string; namespac
       return [[name, ...[values.at(-1)!, average, Math.max(...values)].map((value) => valueText(name, value))]]
     })
     const table = rows.length > 0 ? tableText(['RESOURCE', 'LAST', 'AVERAGE', 'PEAK'], rows) : 'no usage to show'
-    const note = `\nnodes that are unreachable or run an older release, and are not included: ${usage.missingNodes}`
+    const note = `\nnodes that are unreachable or starting, and are not included: ${usage.missingNodes}`
     return printResult(context, usage, usage.missingNodes > 0 ? table + note : table)
   },
 }

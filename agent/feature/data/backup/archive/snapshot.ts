@@ -33,7 +33,7 @@ export interface SnapshotSources {
   mesh?: { meshOptions: { dht?: Dht } }
 }
 
-/** The keyring in a snapshot, as JSON. Up to 0.5.0, `skein backup save` encrypted only the keyring, as `sealed`. */
+/** The keyring in a snapshot, as JSON. In earlier releases, `skein backup save` encrypted only the keyring, as `sealed`. */
 type KeyringSection = { format: 1; sealed: string } | { format: 1; plain: Keyring }
 
 /** Streams an unencrypted snapshot of the current state, with the keyring. */

@@ -63,7 +63,7 @@ export class Inventories {
   async announce(): Promise<void> {
     const inventories = relevant(await this.current())
     for (const result of await newSnapshotCall.askAll(this.#peers, { inventories })) {
-      if (result.error === undefined && result.response) this.#learn([result.response])
+      if (result.error === undefined) this.#learn([result.response])
       else this.#outdate(result.peer.name)
     }
   }
@@ -76,7 +76,7 @@ export class Inventories {
       this.#known.delete(sender.name)
       this.#outdated.add(sender.name)
     }
-    this.#learn(inventories ?? [])
+    this.#learn(inventories)
   }
 
   async #ask({ key, name }: Peer): Promise<void> {

@@ -9,7 +9,7 @@ import type { StoredFile } from '../destination/destination.ts'
  * `skein-1f0c62a9-20270301T020000Z.snapshot`.
  *
  * The name of a snapshot that followed a structural change ends with `Z-change.snapshot`. It is outside the schedule and does not
- * count towards `keep`. Earlier releases ignore such files.
+ * count towards `keep`.
  */
 export interface StoredSnapshot extends StoredFile {
   takenMs: number

@@ -10,7 +10,7 @@ export interface SnapshotInventory {
   /** False when its disk is too full to take one more. */
   hasRoom: boolean
   destinations: DestinationState[]
-  /** It can use the destinations of the cluster's settings. Absent in earlier releases. */
+  /** Always true. Release 0.6.0 would otherwise not leave the uploads to this node. */
   readsSettings?: boolean
   /** When a trial restore last passed on this node. */
   checkedMs?: number
@@ -24,8 +24,8 @@ export interface DestinationState {
 }
 
 export interface SnapshotNews {
-  /** The inventories of the keepers and of the nodes with snapshots or destinations. Absent in earlier releases. */
-  inventories?: SnapshotInventory[]
+  /** The inventories of the keepers and of the nodes with snapshots or destinations. */
+  inventories: SnapshotInventory[]
 }
 
 /** With `afresh` the destinations are listed again. Otherwise their cached state is returned. */
@@ -33,9 +33,9 @@ export const inventoryCall = new PeerCall<{ afresh?: boolean }, SnapshotInventor
 export const fileCall = new PeerCall<{ name: string }>('snapshot-file', 120_000)
 /**
  * Announces a new snapshot. The node responds with its inventory once it has fetched the snapshot, if it should, and
- * copied it to its destinations. Earlier releases respond with null.
+ * copied it to its destinations.
  */
-export const newSnapshotCall = new PeerCall<SnapshotNews, SnapshotInventory | null>('snapshot-news', 120_000)
+export const newSnapshotCall = new PeerCall<SnapshotNews, SnapshotInventory>('snapshot-news', 120_000)
 /** Answered when the node has removed all snapshots that exceed `keep`. */
 export const pruneCall = new PeerCall<object, void>('snapshot-prune', 120_000)
 

@@ -60,8 +60,7 @@ function allWanted(situation: PlanInput): StoredSnapshot[] {
  * the next one tries too, up to three.
  */
 export function isUploader({ all }: PlanInput, self: SnapshotInventory, destination: string): boolean {
-  const able = all.filter(({ readsSettings }) => readsSettings)
-  const candidates = able.some(({ hasRoom }) => hasRoom) ? keepers(able) : able.slice(0, 1)
+  const candidates = all.some(({ hasRoom }) => hasRoom) ? keepers(all) : all.slice(0, 1)
   const hasFailed = ({ destinations }: SnapshotInventory) =>
     destinations.some(({ address, problem }) => address === destination && problem !== undefined)
   return candidates.includes(self) && candidates.slice(0, candidates.indexOf(self)).every(hasFailed)

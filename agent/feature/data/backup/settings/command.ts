@@ -48,13 +48,13 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
     const { data, isPractice } = await askNode(flags, showSettingsCall)
     if (isPractice) return printResult(context, { address }, `this practice cluster only reads ${address}`)
     const lines = [`backups are copied to ${address} from now on`]
-    if (added?.enablesVolumes)
+    if (added.enablesVolumes)
       lines.push(
         'volumes are backed up too, which briefly freezes the pods of local-path volumes; skein backup schedule --no-volumes turns that off',
       )
     else if (data.volumes === undefined)
       lines.push('to back up volumes outside protected namespaces too, run skein backup schedule --volumes')
-    if (added?.warning) lines.push(`! ${added.warning}`)
+    if (added.warning) lines.push(`! ${added.warning}`)
     return printResult(context, { address, ...added }, lines.join('\n'))
   },
 }

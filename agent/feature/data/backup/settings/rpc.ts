@@ -9,7 +9,6 @@ export interface ShownSettings {
   isPractice: boolean
 }
 
-/** Releases up to 0.5.0 return nothing. */
 export interface AddedDestination {
   /** This first destination has turned on the backups of all volumes. */
   enablesVolumes: boolean
@@ -27,7 +26,7 @@ export const addDestinationCall = adminCall('backup-destination-add', {
   nodes: field.optional(field.array(field.string)),
 })
   .logsAs(({ address, nodes }) => ({ destination: withoutCredentials(address), nodes }))
-  .returns<AddedDestination | undefined>()
+  .returns<AddedDestination>()
 
 export const removeDestinationCall = adminCall('backup-destination-remove', { address: field.string })
   .logsAs(({ address }) => ({ destination: withoutCredentials(address) }))

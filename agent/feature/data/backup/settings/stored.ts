@@ -40,7 +40,7 @@ const fieldManager = 'skein'
 
 /** The number of backups to keep, as a quorum confirms it. Backups are removed only by this. */
 export async function confirmedKeep(client: Client): Promise<number> {
-  // A node of 0.6.0 or an undo can store a value there after the migration has run. The migration writes in the opposite order, so
+  // A node of 0.6.0 or an undo can store a value there that the migration has not moved yet. The migration writes in the opposite order, so
   // these two reads cannot both miss a value that it moves.
   const former = await readConfigMap(client, formerSchedule)
   const { data = {} } = (await readConfigMap(client, backupObject)) ?? {}

@@ -1,4 +1,4 @@
-/** A line of `skein snapshot list`. */
+/** A line of `skein backup list`. */
 export interface Listed {
   name: string
   taken: string

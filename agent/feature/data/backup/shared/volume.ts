@@ -43,7 +43,7 @@ export interface LocalVolume {
   source?: { repository: string; id?: string }
   createdMs: number
   lastBackupMs?: number
-  /** Release 0.3.0 does not update it. */
+  /** It can be absent or outdated if an earlier release made the last backup. */
   lastBackup?: BackupRecord
   /** The last backup was made without quorum, and only this node knows of it. */
   isUnrecorded?: boolean

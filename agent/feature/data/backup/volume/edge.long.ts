@@ -32,7 +32,7 @@ test("a snapshot is followed by the backup of an edge node's volume, which is no
 test('a restore goes to the edge node, unless another node is named', async () => {
   expect(await s2.run(restoreCall, { claim, to: 'there' })).toMatchObject([{ node: 's4' }])
   expect(await s1.run(restoreCall, { claim, to: 'here', node: 's2' })).toMatchObject([{ node: 's2' }])
-  expect((await s1.run(restoreCall, { claim, to: 'old', node: 's3' }))[0]!.problem).toContain('earlier release')
+  expect((await s1.run(restoreCall, { claim, to: 'old', node: 's3' }))[0]!.problem).toContain('still starting')
   expect(await s1.run(restoreCall, { claim, to: 'x', node: 's9' }).catch(String)).toContain('not a member')
   for (const [name, node] of Object.entries({ there: 's4', here: 's2' })) {
     expect(await lab.folderOf(name)).toStartWith(join(lab.root, node))

@@ -4,7 +4,7 @@ import type { RestoreRequest, Update } from './model/rpc.ts'
 
 /** Asks the node of a PVC (NAMESPACE/NAME), or the peer that works for that node, to back it up now. */
 export const backUpStream = streamFor('volume-backup')
-/** The same for a namespace's user. An earlier release refuses it, instead of replacing an older backup. */
+/** The same for a namespace's user. Such a backup replaces no scheduled one. */
 export const tenantBackUpStream = streamFor('volume-backup-tenant')
 
 function streamFor(purpose: string): PeerStream<string, Update> {

@@ -187,6 +187,6 @@ function keyOf({ nodes }: BackupContext, node: string): string {
 
 function problemWith(node: string, error: unknown): string {
   return error instanceof UnknownPurposeError
-    ? `${node} cannot back up its volumes: it is still starting, or runs an earlier release and needs an upgrade`
+    ? `${node} cannot back up its volumes: it is still starting, or that feature has failed`
     : `${node}: ${(error as Error).message}`
 }

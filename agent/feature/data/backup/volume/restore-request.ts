@@ -34,7 +34,7 @@ export async function* restore(engine: Engine, request: RestoreRequest, signal: 
         yield* restoreJob.ask(context.peers.tunnels, agent.key, job, signal)
       }
     } catch (error) {
-      const problem = error instanceof UnknownPurposeError ? earlierRelease : (error as Error).message
+      const problem = error instanceof UnknownPurposeError ? notServing : (error as Error).message
       yield { outcome: { claim: to ? `${one.split('/')[0]}/${to}` : one, problem } }
     }
   }
@@ -61,8 +61,8 @@ export function restoreHere(engine: Engine, request: PlacedRestore, signal: Abor
   return restores.jobs.follow(node, job)
 }
 
-const earlierRelease =
-  "the volume's node is still starting or runs an earlier release: run this command there, or choose another node with --node"
+const notServing =
+  "the volume's node is still starting, or its volume backups have failed to start: try again later, or choose another node with --node"
 
 const absent = (node: string): string =>
   `${node} does not respond, and may have newer data: start it and let it join, or give it up with skein node remove ${node} --drain --force`

@@ -1,12 +1,10 @@
 /** Serves the commands of a namespace's users, who see nothing of other namespaces. */
-import { namespaces, nodes } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces } from '../../../../../api/schema/generated/resources.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import type { BackupContext } from './context.ts'
 import type { Engine } from './engine.ts'
 import { splitKeyId } from './model/backup.ts'
 import type { BackupListing, Update } from './model/rpc.ts'
 import * as requests from './requests.ts'
-import { announcedStores } from './store/announcement.ts'
 
 const locally = { resourceVersion: '0' }
 
@@ -36,7 +34,6 @@ export async function* backUp(
   const { isBindMount, isExcluded } = requests.volumeOf(context, claim)
   if (context.settings().enabled === false || (isBindMount && isExcluded))
     throw new AdminRefusal(`the backups of ${claim} are turned off, so a backup needs the role operator`)
-  await assertSeparateRetention(context)
   // While a backup waits, its progress is that of another namespace's volume.
   for await (const { progress, outcome } of requests.backUp(engine, claim, signal, true))
     yield { outcome, progress: progress && (progress.claim === claim ? progress : { claim, step: 'waiting' }) }
@@ -44,13 +41,4 @@ export async function* backUp(
 
 function assertInside(claim: string | undefined, namespace: string): asserts claim is string {
   if (!claim?.startsWith(`${namespace}/`)) throw new AdminRefusal(`expected a PVC as ${namespace}/NAME`)
-}
-
-/** A node with a destination applies the retention. Before release 0.5.0, it would remove an older backup for each new one. */
-async function assertSeparateRetention({ client }: BackupContext): Promise<void> {
-  const older = (await client.resource(nodes).list(locally)).items.find((node) => {
-    const version = /"version":"(\d+\.\d+)/.exec(node.metadata?.annotations?.['skein.local/host'] ?? '')?.[1] ?? '0.0'
-    return announcedStores(node).length > 0 && Bun.semver.order(`${version}.0`, '0.5.0') < 0
-  })
-  if (older) throw new AdminRefusal(`until ${older.metadata?.name} is upgraded, a backup needs the role operator`)
 }

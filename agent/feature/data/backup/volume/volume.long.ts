@@ -47,12 +47,12 @@ const useBy = (freezer: string, annotations: Record<string, string>) => {
 }
 let firstMs = 0
 
-test('idle nodes call nobody and unpack nothing, and a node of an earlier release is reported', async () => {
+test('idle nodes call nobody and unpack nothing, and a node that is starting is reported', async () => {
   expect([lab.calls, s1.hasRestic(), s2.hasRestic()]).toEqual([[], false, false])
   await lab.addVolume('old', 's3')
-  const earlier = expect.stringContaining('s3 cannot back up')
-  expect((await s1.admin.call(volumeScheduleCall, { enabled: 'true' }))!.problems).toEqual([earlier])
-  expect(await s1.run(backUpCall, { claim: 'shop/old' })).toEqual([{ claim: 'shop/old', problem: earlier }])
+  const starting = expect.stringContaining('s3 cannot back up')
+  expect((await s1.admin.call(volumeScheduleCall, { enabled: 'true' }))!.problems).toEqual([starting])
+  expect(await s1.run(backUpCall, { claim: 'shop/old' })).toEqual([{ claim: 'shop/old', problem: starting }])
 })
 
 test('a volume is backed up through another node, and the second backup is incremental', async () => {

@@ -11,21 +11,6 @@ export function faultOf({ code, subject }: Pick<Warning, 'code' | 'subject'>): F
   return typeof signals === 'function' ? signals(subject) : signals
 }
 
-/** Release 0.4.0 names the nodes of these warnings only in their subjects. New codes do not belong here. */
-const legacyCodes = [
-  'edge-warnings',
-  'link-unstable',
-  'member-refused',
-  'node-without-runtime',
-  'quorum-lost',
-  'server-cannot-yield',
-  'server-yielded',
-  'volume-copy-stale',
-  'voters-unreachable',
-]
-
-export function namedNodes({ code, subject, peer, aboutNodes }: Warning): readonly string[] {
-  if (aboutNodes) return aboutNodes
-  if (peer !== undefined) return [peer]
-  return legacyCodes.includes(code) ? subject.split('@').at(-1)!.split(',') : []
+export function namedNodes({ peer, aboutNodes }: Warning): readonly string[] {
+  return aboutNodes ?? (peer === undefined ? [] : [peer])
 }

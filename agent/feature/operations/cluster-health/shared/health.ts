@@ -50,7 +50,7 @@ export interface Loss {
   /** The period of the lost writes. A time that is unknown is absent. */
   from?: string
   until?: string
-  /** The former primary, after a failover. Release 0.5.0 lacks this field and the next two. */
+  /** The former primary, after a failover. */
   server?: string
   /** Whether the writes can still be read. */
   advice?: string
@@ -83,8 +83,8 @@ export type HealthState = 'healthy' | 'warning' | 'critical' | 'unknown'
 export interface NodeHealth {
   name: string
   state: 'up' | 'down' | 'cut-off' | 'unknown'
-  /** More exact than `state`. Release 0.4.0 lacks it. */
-  status?: ServerStatus
+  /** More exact than `state`. */
+  status: ServerStatus
   voter: boolean
   version?: string
 }
@@ -93,8 +93,7 @@ export interface SiteHealth {
   /** Empty for the nodes that have no site yet. */
   name: string
   state: HealthState | 'cut-off'
-  /** Release 0.4.0 lacks it. */
-  status?: ServerStatus
+  status: ServerStatus
   nodes: NodeHealth[]
 }
 
@@ -114,15 +113,14 @@ export interface ClusterHealth {
   incidents: Incident[]
   /** Sentences that say what could not be checked. */
   unknown: string[]
-  /** Release 0.4.0 lacks both lists. */
-  risks?: Risk[]
-  losses?: Loss[]
-  /** Those that are down come first. Release 0.5.0 lacks it. */
+  risks: Risk[]
+  losses: Loss[]
+  /** Those that are down come first. */
   addresses?: AddressHealth[]
 }
 
 /** A risk or loss that is alerted is also in `incidents`, with the same ID, where existing programs expect it. */
-export function brokenOf({ incidents, risks = [], losses = [] }: ClusterHealth): Incident[] {
+export function brokenOf({ incidents, risks, losses }: ClusterHealth): Incident[] {
   const elsewhere = new Set([...risks, ...losses].map(({ id }) => id))
   return incidents.filter(({ id, isLoss, acknowledged }) => !elsewhere.has(id) && !(isLoss && acknowledged))
 }

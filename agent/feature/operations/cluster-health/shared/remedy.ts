@@ -26,7 +26,7 @@ export const commandsByNeed: Record<Need, string[]> = {
     skein lock rotate, skein log, skein manifests apply, skein monitoring, skein network check,
     skein node admit, skein node remove, skein node set,
     skein node settings, skein notify add, skein protect, skein recover, skein site lost, skein site rename,
-    skein site takeover, skein storage-format switch, skein support-bundle, skein time correct, skein undo,
+    skein site takeover, skein support-bundle, skein time correct, skein undo,
     skein upgrade confirm, skein upgrade resume-reboots, skein user renew,
     skein upgrade resume, skein user revoke, skein volumes clone, skein volumes convert, skein volumes forget,
     skein volumes manifest, skein volumes purge, skein volumes restore, skein volumes undelete, skein witness set`),

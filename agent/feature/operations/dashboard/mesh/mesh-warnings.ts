@@ -8,7 +8,7 @@ import type { NodeReport } from './report.ts'
 interface Reporter {
   name: string
   answers: boolean
-  report?: Pick<NodeReport, 'remarks' | 'warnings'>
+  report?: Pick<NodeReport, 'warnings'>
 }
 
 /**
@@ -19,15 +19,7 @@ export function meshWarnings(nodes: readonly Reporter[], expectedSilent: readonl
   const all = nodes.flatMap(({ name, answers, report }): MeshWarning[] => {
     if (!answers)
       return [{ ...shown({ ...nodeSilent(name), acknowledged: expectedSilent.includes(name) }, name), nodes: [] }]
-    if (report?.warnings) return report.warnings.map((warning) => shown(warning, name))
-    // A node of an older release sends only sentences.
-    return (report?.remarks ?? []).map((text) => ({
-      key: text,
-      text,
-      nodes: [name],
-      severity: 'warning',
-      acknowledged: false,
-    }))
+    return report?.warnings.map((warning) => shown(warning, name)) ?? []
   })
   const groups = Map.groupBy(all, ({ key }) => key).values()
   return [...groups].map((same) => ({ ...same[0]!, nodes: [...new Set(same.flatMap(({ nodes }) => nodes))] }))

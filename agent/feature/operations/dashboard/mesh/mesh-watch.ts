@@ -24,7 +24,7 @@ interface Peer {
 
 /** Two seconds, or two slow heartbeats and two seconds. */
 const silentLooks = ({ isSlow }: Peer) => 4 + (isSlow ? (2 * slowHeartbeatMs) / heartbeatMs : 0)
-/** The retry delay for a node that is down, or whose release sends no reports. */
+/** The retry delay for a node that is down or starting. */
 const retryMs = 2000
 
 /** Collects the reports of all nodes while any browser watches, once for all browsers. */

@@ -5,8 +5,8 @@ import { MeshWatch } from './mesh-watch.ts'
 import { reportStream } from './peer-rpc.ts'
 import { type NodeReport, reportsAndHeartbeats } from './report.ts'
 
-// The other side of each test uses a bare tunnel, as earlier releases do.
-const report = { version: '0.0.7', remarks: [], addresses: [], links: [] } as NodeReport
+// The other side of each test uses a bare tunnel, so that the wire format cannot change unnoticed.
+const report = { version: '0.0.7', warnings: [], addresses: [], links: [] } as NodeReport
 const line = `${JSON.stringify(report)}\n`
 
 test('a report is sent as a line of JSON, followed by empty lines', async () => {

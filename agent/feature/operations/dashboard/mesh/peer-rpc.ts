@@ -1,7 +1,7 @@
 import { PeerStream } from '../../../../framework/peer-rpc.ts'
 import type { NodeReport } from './report.ts'
 
-/** Each line is a `NodeReport` in JSON, or empty (undefined) as a heartbeat. Earlier releases ignore `isSlow`. */
+/** Each line is a `NodeReport` in JSON, or empty (undefined) as a heartbeat. */
 export const reportStream = new PeerStream<{ isSlow: boolean }, NodeReport | undefined>({
   purpose: 'node-reports',
   maxLineBytes: 1024 * 1024,

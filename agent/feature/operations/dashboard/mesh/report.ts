@@ -15,10 +15,7 @@ export const maxPeersWithFastHeartbeat = 5
 /** What a node reports about itself while somebody views another node's dashboard. */
 export interface NodeReport {
   version: string
-  /** For older releases, which do not read `warnings`. */
-  remarks: string[]
-  /** Absent in older releases. */
-  warnings?: NodeWarning[]
+  warnings: NodeWarning[]
   /** The nodes whose silence is acknowledged. */
   expectedSilent?: string[]
   quorum?: Pick<QuorumStatus, 'leader' | 'voters'>
@@ -39,13 +36,9 @@ export async function ownReport(running: RunningNode): Promise<NodeReport> {
   const links = status.links ?? []
   // A busy link does not ping, so its own round trip may be older than that of the pod network's probes.
   const probed = new Map(ways.filter(({ isIdle }) => !isIdle).map((way) => [way.node, way]))
-  const unready = status.parts
-    .filter(({ state }) => state !== 'ready')
-    .map(({ name, state, message }) => `${name} ${state}${message === '' ? '' : `: ${message}`}`)
   return {
     version: status.version,
-    remarks: [...unready, ...(status.remarks ?? [])],
-    warnings: status.warnings && listedAndCounted(status.warnings),
+    warnings: listedAndCounted(status.warnings ?? []),
     expectedSilent: status.acknowledgements
       ?.filter(({ code }) => code === nodeSilent.kind.code)
       .map(({ subject }) => subject),

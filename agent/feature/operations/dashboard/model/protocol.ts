@@ -82,7 +82,7 @@ export interface MeshNode {
   name: string
   role: 'leader' | 'voter' | 'learner'
   answers: boolean
-  /** Absent if the node has not reported, because it is down or runs an earlier release. */
+  /** Absent if the node has not reported, because it is down or starting. */
   version?: string
   traffic?: TrafficSummary
 }
@@ -95,7 +95,7 @@ export interface TrafficSummary {
   budget?: number
 }
 
-/** A health warning. One from a node of an older release has no code, subject or remedy. */
+/** A health warning. */
 export interface MeshWarning {
   /** Unique in the view. */
   key: string
@@ -104,9 +104,9 @@ export interface MeshWarning {
   nodes: string[]
   severity: 'critical' | 'warning'
   acknowledged: boolean
-  code?: string
-  subject?: string
-  remedy?: string
+  code: string
+  subject: string
+  remedy: string
 }
 
 export interface MeshLink {

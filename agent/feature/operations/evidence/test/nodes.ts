@@ -16,12 +16,12 @@ export function crashOf(podUid: string, namespace = 'shop', owner = podUid): Evi
 }
 
 /** s1 is alone in its site. s2, s3 and the edge node s4 share a site, and the uplink of s4 is s1. */
-export async function evidenceNodes({ older = '', encrypted = '' } = {}) {
+export async function evidenceNodes({ starting = '', encrypted = '' } = {}) {
   const { network, all, calls } = linkedPeers(4, 0)
   while (all.some((peers) => linkedMembers(peers).length < 4)) await Bun.sleep(1)
   const directory = mkdtempSync(join(tmpdir(), 'skein-evidence-'))
   const nodes = all
-    .filter(({ links }) => links.self !== older)
+    .filter(({ links }) => links.self !== starting)
     .map((peers) => {
       const nodeName = peers.links.self
       const store = new EvidenceStore(join(directory, nodeName), nodeName === encrypted)

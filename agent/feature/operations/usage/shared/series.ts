@@ -29,7 +29,7 @@ export interface Series {
 export interface Usage extends Series {
   /** The cluster's time at the query. */
   nowMs: number
-  /** Nodes that are unreachable or run an older release. Their share is not included. */
+  /** Nodes that are unreachable or starting. Their share is not included. */
   missingNodes: number
 }
 

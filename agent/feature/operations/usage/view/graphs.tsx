@@ -19,9 +19,7 @@ export function Graphs({ of, name }: { of: 'node' | 'namespace'; name: string })
   return (
     <>
       {usage.missingNodes > 0 && (
-        <p class="note">
-          Nodes that are unreachable or run an older release, and are not included: {usage.missingNodes}
-        </p>
+        <p class="note">Nodes that are unreachable or starting, and are not included: {usage.missingNodes}</p>
       )}
       {usage.times.length === 0 && <Empty>There is no usage to show for the last 24 hours.</Empty>}
       <div class="usage-graphs">

@@ -70,7 +70,7 @@ test('the next agent thaws the pods and runs their post-backup commands, once', 
   await thaw()
 })
 
-test('concurrent backups share the file and the format of 0.3.0', async () => {
+test('concurrent backups share the file', async () => {
   const file = releaseFileIn(root)
   const stored = () => Bun.file(join(root, 'release.json')).json()
   const first = { freezers: [], hooks: [hookOf('a')] }

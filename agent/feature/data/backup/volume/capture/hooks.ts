@@ -40,7 +40,7 @@ export const releaseFileIn = (directory: string): string => join(directory, 'rel
 const pending = new Map<Release, string>()
 const writers = new KeyedMutex()
 
-/** Concurrent backups are stored as one Release, which an earlier agent can read after a rollback. */
+/** Concurrent backups are stored as one Release. */
 function save(file: string): Promise<void> {
   return writers.run(file, () => {
     const all = [...pending.keys()].filter((one) => pending.get(one) === file)

@@ -5,7 +5,7 @@ import { isBareDate, parseTime, timeForms } from '../../../../../framework/comma
 import { CommandError, type Subcommand } from '../../../../../framework/command.ts'
 import type { DeletedSummary } from '../../../volumes/index.ts'
 import { isRepositoryPath } from '../model/backup.ts'
-import { planReplaceCall, type RestoreRequest, restoreCall, restoreWithOptionsCall } from '../model/rpc.ts'
+import { planReplaceCall, type RestoreRequest, restoreCall } from '../model/rpc.ts'
 import { checked, claimHelp, declareUnlock, follow, type UnlockFlags, unlock } from './calls.ts'
 import { restoreRemotely } from './remote-restore.ts'
 
@@ -54,15 +54,14 @@ export const restore: Subcommand<RestoreFlags> = {
     ]
   },
   async run(flags, [claim], context) {
-    const { node, replace, partial } = flags
+    const { replace } = flags
     const request = requestOf(flags, claim)
     const target = await unlock(flags)
     // Afterwards, the trash also has the data that this command replaces.
     const trash = replace && context.output === 'text' ? await trashOf(flags, claim!) : []
-    const call = (node ?? replace ?? partial) ? restoreWithOptionsCall : restoreCall
     const updates = flags.remote
       ? restoreRemotely(await pinned(target), request, context)
-      : nodeItems(flags, call, request)
+      : nodeItems(flags, restoreCall, request)
     const outcomes = await follow(updates, 'restored from', 'no volume is lost', context)
     for (const { backup } of outcomes)
       for (const text of backup ? newerData(trash, backup.time) : []) context.print(`the PVC lacks ${text}`)

@@ -1,4 +1,4 @@
-/** The part of `skein snapshot schedule` that concerns volumes. */
+/** The part of `skein backup schedule` that concerns volumes. */
 
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
 import { askNode, type RunningNodeFlags } from '../../../../../framework/command/running-node.ts'
@@ -14,7 +14,7 @@ export async function scheduleVolumes(
     const schedule = await askNode(flags, volumeScheduleCall, changes)
     return (schedule.enabled ?? schedule.rate) === undefined ? undefined : schedule
   } catch (error) {
-    // A node that is starting, or runs an earlier release, still shows the schedule of its snapshots.
+    // A node that is starting still shows the schedule of its snapshots.
     if (error instanceof CommandError && (changes.enabled ?? changes.rate) === undefined) return undefined
     throw error
   }

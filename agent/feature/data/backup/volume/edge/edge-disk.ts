@@ -30,7 +30,7 @@ export function edgeDisk(context: Context, { key: peer, name: node }: Peer): Dis
   const { peers, sessions, restic, settings, clock } = context
   const explained = (error: unknown): never => {
     if (!(error instanceof UnknownPurposeError)) throw error
-    throw new Error(`${node} is still starting, or runs an earlier release and needs an upgrade`)
+    throw new Error(`${node} is still starting, or its volume backups have failed to start`)
   }
   const run = async (work: EdgeWork, transfer: Transfer, approve?: Grant['approve']) => {
     const { files, password } = await withSessionKey(restic, transfer.files)

@@ -35,10 +35,10 @@ export interface Backup {
   sizeBytes: number
   /** For a new PVC like the original. */
   spec: Omit<FolderOwner, 'namespace' | 'name'>
-  /** Release 0.3.0 writes neither `lineage` nor `origin`. */
+  /** A backup of an earlier release may have neither `lineage` nor `origin`. */
   lineage?: Lineage
   origin?: Origin
-  /** A user of the namespace has requested it, so it does not count towards `keep`. Earlier releases ignore this. */
+  /** A user of the namespace has requested it, so it does not count towards `keep`. */
   isByTenant?: true
   /** `possible`: its repository awaits a repair. `certain`: it still lacks data after the repair. */
   damage?: 'possible' | 'certain'

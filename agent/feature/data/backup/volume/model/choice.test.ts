@@ -50,7 +50,7 @@ test.each([99, -99])('a backup with the clock at day %d has its true place, and 
   expect([choose(backups), surplus(...backups)]).toEqual(['2', ['1', `${day}`]])
 })
 
-test('backups of release 0.3.0 are placed between the others, also in a mixed cluster', () => {
+test('backups of release 0.3.0 are placed between the others', () => {
   const backups = [on(1), on(99)]
   backups.push(after(backups, 2), on(3))
   expect(choose(backups)).toBe('3')

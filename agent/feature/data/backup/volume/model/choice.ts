@@ -57,7 +57,7 @@ export interface Choice {
   /** A prefix of the backup's ID. It overrides all doubts. */
   id?: string
   asOfMs?: number
-  /** The cluster's record of the last backup. Earlier releases record only the time. */
+  /** The cluster's record of the last backup. An earlier release may have recorded only the time. */
   lastBackup?: BackupRecord
   lastBackupMs?: number
   /** Where the PVC's data is now, if it exists. */

@@ -1,4 +1,4 @@
-/** The warnings that follow from the cluster's objects, so that they also cover nodes that are down or older. Pure. */
+/** The warnings that follow from the cluster's objects, so that they also cover nodes that are down. Pure. */
 import type { Warning } from '../../../../../framework/warning.ts'
 import { isScheduled, type LocalVolume } from '../../shared/volume.ts'
 import {

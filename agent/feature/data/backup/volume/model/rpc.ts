@@ -107,7 +107,7 @@ export const restoreCall = adminCall('volume-restore', {
   .logs('claim', 'to', 'id', 'storageClass', 'size', 'rate', 'node', 'job')
   .streams<Update>()
 
-/** The same call under a name that a running agent of release 0.3.0 refuses, because it would ignore the newer fields. */
+/** The same call under the name that the command of release 0.6.0 uses with `node`, `replaces` or `isPartial`. */
 export const restoreWithOptionsCall: typeof restoreCall = {
   ...restoreCall,
   name: 'volume-restore-with-options',

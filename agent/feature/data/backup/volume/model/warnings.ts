@@ -42,7 +42,7 @@ export const volumeBackupOverdue = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary: 'Some volumes have missed their scheduled backup.',
-    remedy: 'Run skein volumes backup to see the cause. Nodes of earlier releases need an upgrade.',
+    remedy: 'Run skein volumes backup to see the cause.',
   },
   (list: string) => ({
     text: `these volumes have no recent backup (${list})`,

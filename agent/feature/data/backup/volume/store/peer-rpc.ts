@@ -78,8 +78,8 @@ export function remoteStore(tunnels: Tunnels, peer: string, store: string, limit
         if (error instanceof UnknownPurposeError) return { incomplete: [] }
         throw error
       }),
-    verify: (repository) => verifyCall.ask(tunnels, peer, { store, repository }).catch(needsUpgrade),
-    passwordFiles: (fingerprint) => passwordsCall.ask(tunnels, peer, { store, fingerprint }).catch(needsUpgrade),
+    verify: (repository) => verifyCall.ask(tunnels, peer, { store, repository }).catch(notServing),
+    passwordFiles: (fingerprint) => passwordsCall.ask(tunnels, peer, { store, fingerprint }).catch(notServing),
     files: (repository) => ({
       keyId: splitKeyId(repository).keyId,
       list: (type) => listCall.ask(tunnels, peer, { store, repository, type }),
@@ -102,8 +102,8 @@ export function remoteStore(tunnels: Tunnels, peer: string, store: string, limit
   }
 }
 
-function needsUpgrade(error: unknown): never {
-  throw error instanceof UnknownPurposeError ? new Error('the node with this destination needs an upgrade') : error
+function notServing(error: unknown): never {
+  throw error instanceof UnknownPurposeError ? new Error('the node with this destination is still starting') : error
 }
 
 const stalled = (): Error => new Error('an upload between nodes has stalled')

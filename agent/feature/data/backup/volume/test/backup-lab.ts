@@ -36,7 +36,7 @@ import { backUpCall, type Outcome, type Update } from '../model/rpc.ts'
 import { start } from '../start.ts'
 import { announcedStores } from '../store/announcement.ts'
 
-/** Nodes in this process, with real restic. s1 has a folder as its destination, s2 has none, s3 is of an earlier release, and s4 is an edge node. */
+/** Nodes in this process, with real restic. s1 has a folder as its destination, s2 has none, s3 is still starting, and s4 is an edge node. */
 export async function backupLab(keys: Partial<Keyring> = {}) {
   const root = mkdtempSync(join(tmpdir(), 'skein-vb-'))
   const destination = join(root, 'destination')

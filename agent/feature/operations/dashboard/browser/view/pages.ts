@@ -38,15 +38,12 @@ export const pages: readonly NamedPage[] = [
   { name: 'kinds', title: texts.views.kinds, icon: icons.kinds, Component: Kinds },
 ]
 
-/** The URLs of earlier releases that now lead to the Servers page. */
-const formerServerPages = ['mesh', 'node-removal', 'list/nodes']
 const otherViews = ['list', 'object', 'create', 'features']
 
 /** The route to show. An empty or unknown route leads to the user's start page, and is empty until that page is known. */
 export function useShownRoute(): string[] {
   const parts = useLive(route)
   const seesSites = useAllowed(listNodes())
-  if (formerServerPages.includes(parts.join('/'))) return ['servers']
   if (otherViews.includes(parts[0]!) || pages.some(({ name }) => name === parts[0])) return parts
   return seesSites === undefined ? [] : [seesSites ? 'sites' : 'overview']
 }
