@@ -112,7 +112,7 @@ test('a snapshot is saved on the laptop, unless its stream breaks', async () => 
 
 test("a bind mount never takes the laptop's path for the node's", async () => {
   laptop.serve(
-    handle(targetNodeCall, () => ({ name: 'one' })),
+    handle(targetNodeCall, () => ({ name: 'one', exposures: [], ingress: { nodeCidr: '10.44.0.0/16', services: [] } })),
     handle(upCall, async function* ({ plan }) {
       yield { subject: 'required', message: `${plan.requiredPaths}` }
     }),

@@ -14,9 +14,11 @@ contexts:
   - { name: site, context: { user: me, cluster: site } }
 extensions: [{ name: skein-connect, extension: { seed: old } }]`
 const issued = `
-users: [{ user: { client-key-data: key } }]
-clusters: [{ cluster: { server: ignored, certificate-authority-data: new } }]
-extensions: [{ extension: { seed: new, directory: { nodes: [{ name: a }, { name: stolen }] } } }]`
+users:
+  - user:
+      client-key-data: key
+      extensions: [{ extension: { seed: new, directory: { nodes: [{ name: a }, { name: stolen }] } } }]
+clusters: [{ cluster: { server: ignored, certificate-authority-data: new } }]`
 
 test('a merged kubeconfig loses the old key, the old CA and the stolen node, and keeps everything else', () => {
   const text = withIssued(merged, 'shop', issued, ({ name }) => name !== 'stolen')

@@ -39,13 +39,13 @@ export function withIssued(text: string, contextName: string, issuedText: string
     for (const [key, value] of Object.entries(fields)) document.setIn([...path, key], value)
   }
   const userIndex = own.users.findIndex(({ name }) => name === selected.user)
-  const { extensions: _extensions, ...credentials } = issued.users[0]!.user
+  const { extensions, ...credentials } = issued.users[0]!.user
   update(['users', userIndex, 'user'], credentials, 'client-certificate', 'client-key')
   const ca = { [caKey]: issued.clusters![0]!.cluster[caKey] }
   for (const [index, { name }] of own.clusters.entries())
     if (own.contexts!.some(({ context }) => context.user === selected.user && context.cluster === name))
       update(['clusters', index, 'cluster'], ca, 'certificate-authority', 'insecure-skip-tls-verify')
-  const extension = issued.extensions?.[0]?.extension
+  const extension = extensions?.[0]?.extension
   if (extension) {
     extension.directory.nodes = extension.directory.nodes.filter(keepsNode)
     const ofUser = own.users[userIndex]!.user.extensions ?? []
