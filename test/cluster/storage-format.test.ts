@@ -1,4 +1,4 @@
-/** The switch to the compact format on two real nodes. storage-format.long.ts adds the previous release and power cuts. */
+/** The stored cluster state on two real nodes. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import { output } from '../lab/command.ts'
@@ -17,35 +17,30 @@ beforeAll(async () => {
   const equipment = { flags: ['--dht', 'none'], images: [] }
   first = await lab.publicServer('first', 1, equipment)
   second = await lab.publicServer('second', 2, equipment)
-  await first.up(['--disable-secrets-encryption'])
+  await first.up()
   await second.up(['--join', await first.token()])
 })
 afterAll(() => lab?.close())
 
 const create = (name: string) => first.kubectl(['create', 'service', 'clusterip', name, '--tcp=80'])
 
-test('a node that does not lead suggests the switch, without a warning', async () => {
-  await until('the hint appears', async () => (await second.status())?.storageFormat?.canSwitch === true)
-  expect(await second.ask('status')).toMatch(/^ +storage +classic .*skein storage-format/m)
-  expect(JSON.stringify((await second.status())!.warnings)).not.toContain('storage-format')
-  expect(await second.ask('storage-format', 'status')).toMatch(/classic.*first +ready +[\d.]+ [kM]?B.*second +ready/s)
+test('a node shows the disk usage of all nodes', async () => {
+  await until('both nodes report', async () =>
+    /first +ready +[\d.]+ [kM]?B.*second +ready/s.test(await second.ask('storage-format', 'status')),
+  )
 })
 
-test('one command switches both nodes, and objects and history survive a crash', async () => {
+test('objects and history survive a crash', async () => {
   await create('earlier')
-  expect(await second.ask('storage-format', 'switch')).toContain('Took backup')
-  expect(await first.ask('storage-format', 'switch')).toContain('already uses')
   await create('later')
   await first.end('SIGKILL')
   await first.up()
   for (const server of [first, second]) {
-    expect((await server.status())!.storageFormat).toEqual({ format: 'compact', canSwitch: false })
     await until('the node has both Services', async () =>
       /earlier.*later/s.test(await server.kubectl(['get', 'services']).catch(() => '')),
     )
     expect(await server.ask('log')).toMatch(/later.*earlier/s)
   }
-  expect(await first.kubectl(['get', '--raw', '/metrics'])).toContain('skein_storage_format_info{format="compact"} 1')
 })
 
 test.each(['running', 'stopped'])('the support bundle of a %s node has all objects', async (state) => {

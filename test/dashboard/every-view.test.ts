@@ -154,7 +154,7 @@ test('pages show their data, also on a phone', async () => {
     features: 'Imports',
     connect: 'active',
     bgp: 'uplink',
-    'storage-format': 'uses the compact storage format',
+    'storage-format': 'ready',
     'site-dns': 'printer.local',
     'object/namespaces/-/notes/usage': 'Disk writes',
   })) {

@@ -1,17 +1,15 @@
 import { defineFeature, servedByPeers } from '../../../framework/feature.ts'
 
-/** Shows the storage format, and switches an upgraded cluster to the compact format. */
+/** Shows how much disk space the cluster state takes on each node, and how much each agent writes. */
 export const storageFormat = defineFeature({
   name: 'storage-format',
-  state: () => import('./state.ts'),
   commands: [
     {
       name: 'storage-format',
-      summary: 'show or switch the format of the cluster state on disk',
+      summary: 'show the disk usage of the cluster state',
       load: () => import('./command.ts'),
     },
   ],
-  warnings: () => [import('./warnings.ts')],
   load: () => import('./start.ts'),
   edge: servedByPeers,
 })

@@ -3,7 +3,7 @@ import { PeerCall, type PeerResult, type Peers } from '../../../framework/peer-r
 import type { DiskUsage, NodeStorage } from './shared/overview.ts'
 
 export interface OwnStorage extends DiskUsage {
-  state: 'ready' | 'unconfirmed'
+  state: 'ready'
 }
 
 export const nodeStorageCall = new PeerCall<null, OwnStorage>('storage-format', 10_000)
@@ -14,6 +14,6 @@ export async function queryNodes(peers: Peers, own: () => Promise<OwnStorage>): 
   return peers.members().map(({ key, name: node }) => {
     const result = results.find(({ peer }) => peer.key === key)
     if (result && result.error === undefined) return { node, ...result.response }
-    return { node, state: result?.error instanceof UnknownPurposeError ? 'older-release' : 'unreachable' }
+    return { node, state: result?.error instanceof UnknownPurposeError ? 'not-ready' : 'unreachable' }
   })
 }

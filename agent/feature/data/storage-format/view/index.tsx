@@ -7,7 +7,7 @@ export const view: FeatureView = {
     section: 'storage',
     needs: () => callAccess('get', 'storage-format-status'),
     optional: {
-      purpose: 'See how much each node writes to disk, and whether the cluster uses the compact format.',
+      purpose: 'See how much each node stores and writes to disk.',
     },
     Component: lazyComponent(async () => (await import('./overview.tsx')).Overview),
   },

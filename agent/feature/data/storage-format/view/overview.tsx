@@ -7,7 +7,7 @@ import {
   Table,
   useAdmin,
 } from '../../../operations/dashboard/browser/view-api.ts'
-import { type NodeStorage, type StorageOverview, summaryOf, writtenText } from '../shared/overview.ts'
+import { type NodeStorage, type StorageOverview, writtenText } from '../shared/overview.ts'
 
 const columns: Column<NodeStorage>[] = [
   { title: 'Node', width: 24, value: ({ node }) => node },
@@ -38,7 +38,6 @@ export function Overview() {
         <RefreshButton />
       </Heading>
       <Failure error={error} />
-      {value && <p>{summaryOf(value)}</p>}
       <Table<NodeStorage & { key: string }>
         label="Nodes"
         items={(value?.nodes ?? []).map((each) => ({ ...each, key: each.node }))}
