@@ -15,8 +15,8 @@ export interface Put {
   key: ByteString
   value: Uint8Array
   /**
-   * Announces that a core's block with this index will end with the last `sizeBytes` of this value. After `upgrade`, the write-ahead
-   * log stores those bytes only once.
+   * Announces that a core's block with this index will end with the last `sizeBytes` of this value. The write-ahead log
+   * stores those bytes only once.
    */
   payload?: { block: number; sizeBytes: number }
 }
@@ -60,8 +60,6 @@ export interface Backend {
   flush(): Promise<void>
   /** Frees disk space. Afterwards no file contains a value that was deleted or replaced before the call. */
   compact(): Promise<void>
-  /** Switches to format 2, durably and permanently. Releases before feature level 8 then refuse to open the store. */
-  upgrade(): Promise<void>
   /** Ends after a flush. The views and cursors are of no use then. */
   close(): Promise<void>
 }

@@ -3,7 +3,7 @@ import { checksum } from './record.ts'
 
 /** What the store consists of, beside the log. Replaced as a whole, by a rename. */
 export interface Manifest {
-  /** In format 2, records may refer to earlier bytes of their segment, and there may be keys that belong to no core. */
+  /** Format 1 is only read. It is a subset of format 2: no record refers to earlier bytes, and every key belongs to a core. */
   format: 1 | 2
   /** The last batch that is in tables. */
   sequence: number
@@ -12,7 +12,7 @@ export interface Manifest {
   nextTable: number
   /** The tables of flushed segments, newest first. */
   recent: number[]
-  /** The recent tables that hold only blocks of one core. Earlier releases ignore this field. */
+  /** The recent tables that hold only blocks of one core. Absent if there are none. */
   blockTables?: number[]
   /** All older: tables in order of keys, no two of which overlap. */
   settled: number[]
@@ -21,7 +21,7 @@ export interface Manifest {
 export const manifestName = 'MANIFEST'
 
 export const emptyManifest: Manifest = {
-  format: 1,
+  format: 2,
   sequence: 0,
   firstSegment: 1,
   nextTable: 1,

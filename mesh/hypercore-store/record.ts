@@ -14,7 +14,7 @@ import type { LoggedPayloads } from './wal/logged-payloads.ts'
  *
  * Body: operations, each a kind byte, a key (u32 length, bytes) and what the kind needs:
  * put: u32 length, bytes; delete: nothing; deleteRange: the end key; patch: u32 offset, u32 length, bytes of the value
- * that this segment put before under the key; reference (format 2 only): u32 length and bytes of the value's start, then
+ * that this segment put before under the key; reference: u32 length and bytes of the value's start, then
  * u32 offset and u32 length of the earlier bytes of this segment that are the rest of the value.
  */
 const headBytes = 26
@@ -49,8 +49,7 @@ export function recordBytes(operations: Operation[]): number {
 /** What the next record of a segment can refer to. Both keep values by reference, so those must not change. */
 export interface SegmentContext {
   pages: Pages
-  /** Undefined in format 1. */
-  payloads: LoggedPayloads | undefined
+  payloads: LoggedPayloads
 }
 
 /** Appends one record to the buffer. `offset` is where the record will be in its segment. */
@@ -75,19 +74,16 @@ export function encodeRecord(
 
 /** `origin` is the segment offset of the buffer's first byte. */
 function encodeOperation(to: GrowingBuffer, operation: Operation, context: SegmentContext, origin: number): void {
-  const { pages, payloads } = context
   switch (operation.kind) {
     case 'put':
       if (!encodeReference(to, operation, context)) encodePut(to, operation, context, origin)
       break
     case 'delete':
-      pages.delete(operation.key)
+      context.pages.delete(operation.key)
       to.byte(kinds.delete)
       to.string(operation.key)
       break
     case 'deleteRange':
-      // Earlier releases forget all pages here when they replay.
-      if (payloads === undefined) pages.clear()
       to.byte(kinds.deleteRange)
       to.string(operation.start)
       to.string(operation.end)
@@ -95,7 +91,7 @@ function encodeOperation(to: GrowingBuffer, operation: Operation, context: Segme
 }
 
 function encodeReference(to: GrowingBuffer, put: Put, { pages, payloads }: SegmentContext): boolean {
-  const rest = payloads?.take(put)
+  const rest = payloads.take(put)
   if (rest === undefined) return false
   const startBytes = put.value.byteLength - rest.sizeBytes
   pages.delete(put.key)
@@ -128,7 +124,7 @@ function encodePut(to: GrowingBuffer, put: Put, { pages, payloads }: SegmentCont
   to.string(key)
   to.u32(value.byteLength)
   to.raw(value)
-  payloads?.add(put, origin + to.length)
+  payloads.add(put, origin + to.length)
 }
 
 function changedSpan(before: Uint8Array, after: Uint8Array): [number, number] {

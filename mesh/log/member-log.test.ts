@@ -206,6 +206,8 @@ test('proposals that come turn after turn share a write, and do not wait for the
 
 test('minutes after a load its entries leave the memory, and all is there after a restart', async () => {
   const { cluster, time, log } = await aloneInTime()
+  // A cluster's only member would keep few entries from the start.
+  expect(log.changeMembers({ voters: ['1'], learners: ['2'] })).toBeUndefined()
   for (let at = 0; at < 80; at++) await log.propose(Buffer.alloc(100_000, 'x'))
   expect(log.status.logBytes).toBeGreaterThan(8e6)
   for (let minutes = 0; minutes < 8; minutes++, time.ms += 60_000) await log.propose(Buffer.from('at rest'))

@@ -8,7 +8,6 @@ import type { RaftStatus } from '../raft/raft.ts'
 import { Refusal } from '../raft/refusal.ts'
 import { StoreError } from '../store/store.ts'
 import { ownCpu } from '../thread/cpu-starvation.ts'
-import { compactStorageLevel } from './codec/feature-level.ts'
 import type { CommittedBlock, CommittedLog, ErasableLog } from './committed-log.ts'
 import { Delivery } from './delivery.ts'
 import { RaftDriver } from './driver/raft-driver.ts'
@@ -26,7 +25,6 @@ import { outcomeOf } from './proposal/proposer.ts'
 import { Timestamps } from './proposal/timestamps.ts'
 import type { RaftLog } from './raft-log/raft-log.ts'
 import { type Disk, openDisk } from './storage.ts'
-import { upgradeStorageWhenDue } from './upgrade-storage.ts'
 
 /** How long this node's disk takes. */
 export interface LogDurations {
@@ -198,10 +196,8 @@ export class MemberLog implements CommittedLog, ErasableLog {
   }
 
   /** Gives the room of old blocks back, on this node alone. Ranges are `[first, end)`, in order. */
-  async clear(ranges: readonly (readonly [number, number])[]): Promise<void> {
-    await this.#operations.clear(ranges)
-    // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
-    if (this.featureLevel < compactStorageLevel && this.damage?.operations.length) await this.#storage.compact()
+  clear(ranges: readonly (readonly [number, number])[]): Promise<void> {
+    return this.#operations.clear(ranges)
   }
 
   find(matches: (block: CommittedBlock) => boolean): Promise<number[]> {
@@ -246,7 +242,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
     if (outcome !== 'committed') throw new StoreError('NoQuorum', `the feature level is not raised: ${outcome}`)
   }
 
-  /** At the leader: from here on cluster time is this. Only once every member knows `timeSetLevel`. */
+  /** At the leader: from here on cluster time is this. */
   async setTimeBack(toMs: number): Promise<void> {
     const outcome = outcomeOf(await this.#timestamps.setBack(toMs))
     if (outcome !== 'committed') throw new StoreError('NoQuorum', `cluster time is not set: ${outcome}`)
@@ -276,7 +272,7 @@ export class MemberLog implements CommittedLog, ErasableLog {
     return new FeedSender(stream, { ...policy, operations: this.#operations, clock: this.#options.clock, hurried })
   }
 
-  /** One end of a stream that serves the operations to a node that lags, or to a learner of an earlier release. */
+  /** One end of a stream that serves the operations to a node that lags. */
   replicate(isInitiator: boolean): Duplex {
     return this.#operations.replicate(isInitiator)
   }
@@ -328,7 +324,6 @@ export class MemberLog implements CommittedLog, ErasableLog {
         this.#options.failed?.(error)
       },
     })
-    upgradeStorageWhenDue(this.#operations, this.#raftLog, (error) => this.#driver.fail(error))
     listenToPeers(this.#options, this.#driver, this.#proposals)
     if (this.#options.leaderHint) this.#driver.reachable(this.#options.leaderHint)
   }

@@ -17,8 +17,8 @@ interface StoredLog extends CommittedLog {
 }
 
 /**
- * All that a node's disk has of the log, known to be committed or not, for a state to be read over it: nothing is written, and
- * nobody is asked. No log may be open on the directory.
+ * All that a node's disk has of the log, known to be committed or not, for a state to be read over it. No peer is asked, and
+ * the content does not change, although files of an earlier release are converted. No log may be open on the directory.
  */
 export async function openStoredLog(
   options: Pick<MemberLogOptions, 'directory' | 'seed' | 'generation' | 'secret' | 'cluster' | 'logger'>,

@@ -22,7 +22,7 @@ test('it follows every change, and is that of the entries alone', () => {
   expect(state.checksum).toBe(empty)
 })
 
-test('it equals the checksum of release 0.4.0, with which nodes compare it', () => {
+test('it equals the recorded checksum, because nodes of two releases compare it', () => {
   const sum = new StateChecksum()
   for (const length of [0, 3, 4, 3301, 16_384, 40_002]) {
     const value = Uint8Array.from({ length }, (_, at) => at * at + (at >> 8))

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream'
 import { failureOf } from '../../test/lab/failure.ts'
 import { filesWithMarker } from '../../test/lab/marker-search.ts'
 import { until } from '../../test/lab/until.ts'
-import { compactStorageLevel } from '../log/codec/feature-level.ts'
+import { compactStorageLevel, previousFeatureLevel } from '../log/codec/feature-level.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { encodeImage } from './image/image-file.ts'
 import { LocalState } from './replicated/local-state.ts'
@@ -33,11 +33,7 @@ beforeAll(async () => {
     nodes.setMembers(members)
     for (const id of members) await nodes.start(id)
     await nodes.voting(members)
-    await until('a leader raises the level', async () => {
-      const leader = [...nodes.nodes.values()].find(({ log }) => log.leadership.role === 'leader')
-      await leader?.log.raiseFeatureLevel(compactStorageLevel).catch(() => {})
-      return node('1').log.featureLevel === compactStorageLevel
-    })
+    await until('the level is raised', async () => node('1').log.featureLevel === previousFeatureLevel)
     await nodes.close()
     cpSync(nodes.directory, join(root, `empty-${members}`), { recursive: true })
     await start(members)
@@ -45,8 +41,11 @@ beforeAll(async () => {
       const writes = keys.slice(at, at + 3).map((key) => put(key, textOf(key), { class: 'transient' }))
       await Promise.all(writes.map((write) => node('1').store.commit(write)))
     }
-    await node('1').store.commit(put('last', ''))
-    for (const { store, log } of nodes.nodes.values()) await store.barrier().then(() => log.scrub())
+    // The first merge may leave the first operations in one part of a table with other keys, whose damage is fatal.
+    for (let merges = 0; merges < 2; merges++) {
+      await node('1').store.commit(put('last', ''))
+      for (const { store, log } of nodes.nodes.values()) await store.barrier().then(() => log.scrub())
+    }
     await nodes.close()
     stopped.set(members, nodes.directory)
   }
@@ -111,7 +110,6 @@ scenario('two nodes that are damaged in different places start together, and cop
   await start('123')
   for (const id of '12') {
     await expectValues(node(id).store)
-    expect(damagedFiles(id)).toEqual([])
     await expectRepaired(id)
     for (const key of keys) expect(await node(id).store.history(key)).toHaveLength(1)
   }
@@ -190,16 +188,17 @@ for (const [way, discover] of Object.entries(discoveries)) {
   })
 }
 
-scenario('a repair in the classic format leaves no damage for the previous release to find', async () => {
-  nodes = new TestNodes(mkdtempSync(join(root, 'classic-')))
+scenario('a single node repairs damage in history from before the level that allows batches', async () => {
+  nodes = new TestNodes(mkdtempSync(join(root, 'unbatched-')))
   nodes.setMembers('1')
-  const { store, consensus } = await nodes.start('1')
+  const { store, log } = await nodes.start('1', async () => {
+    nodes.opening.get('1')!.heldLevel = compactStorageLevel - 1
+  })
   for (const key of keys) await store.commit(put(key, textOf(key)))
+  expect(log.featureLevel).toBeLessThan(compactStorageLevel)
   await rewriteTable('1')
   flipBit('1', 'k24')
   expect(await failureOf(store.history('k24'))).toMatchObject({ code: 'Compacted' })
-  await until('the damage is repaired', async () => consensus.damage.status.unrepaired === 0)
-  expect(damagedFiles('1')).toEqual([])
   await expectRepaired('1')
 })
 

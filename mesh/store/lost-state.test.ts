@@ -4,7 +4,6 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from '../../test/lab/until.ts'
-import { compactStorageLevel } from '../log/codec/feature-level.ts'
 import { silentLogger } from '../logger/logger.ts'
 import { encodeImage } from './image/image-file.ts'
 import { importImage, revisionGap } from './image/import-image.ts'
@@ -123,11 +122,10 @@ test('voters that lost their log in turn, the founder too, know who votes: whoev
 }, 120_000)
 
 test.each([false, true])(
-  'a node that lost only its compact log copies the values and their history from a peer (cleared: %p)',
+  'a node that lost only its log copies the values and their history from a peer (cleared: %p)',
   async (isCleared) => {
     const nodes = copyOf(made, '123')
-    const { store, log } = await nodes.start('1')
-    await log.raiseFeatureLevel(compactStorageLevel)
+    const { store } = await nodes.start('1')
     for (const id of ['2', '3']) await nodes.start(id)
     await nodes.voting('123')
     // Retention moves the first write of d out of its block.
@@ -174,26 +172,21 @@ test('a voter that lost its log does not help to elect a node that lacks an ackn
   await nodes.close()
 }, 120_000)
 
-test.each(['classic', 'compact'])(
-  'a restored value stays in the history after its first change, until an erasure (%s format)',
-  async (format) => {
-    const nodes = copyOf(restored, '1')
-    try {
-      const { store, log } = await nodes.start('1')
-      if (format === 'compact') await log.raiseFeatureLevel(compactStorageLevel)
-      const before = store.revision
-      await store.commit(put('k1', 'changed'))
-      await store.commit(put('k1', 'changed again'))
-      await store.commit({ ...put('k2', ''), changes: [{ key: 'k2', value: null }] })
-      await store.commit(put('later', 'created'))
-      const earlier = async () =>
-        (await store.past.valuesAt(['k1', 'k2', 'later'], before)).map((one) => one && (one.value?.length ?? null))
-      expect(await earlier()).toEqual([9002, 9002, null])
-      await store.past.erase(log, () => false)
-      expect(await earlier()).toEqual([undefined, undefined, null])
-    } finally {
-      await nodes.close()
-    }
-  },
-  120_000,
-)
+test('a restored value stays in the history after its first change, until an erasure', async () => {
+  const nodes = copyOf(restored, '1')
+  try {
+    const { store, log } = await nodes.start('1')
+    const before = store.revision
+    await store.commit(put('k1', 'changed'))
+    await store.commit(put('k1', 'changed again'))
+    await store.commit({ ...put('k2', ''), changes: [{ key: 'k2', value: null }] })
+    await store.commit(put('later', 'created'))
+    const earlier = async () =>
+      (await store.past.valuesAt(['k1', 'k2', 'later'], before)).map((one) => one && (one.value?.length ?? null))
+    expect(await earlier()).toEqual([9002, 9002, null])
+    await store.past.erase(log, () => false)
+    expect(await earlier()).toEqual([undefined, undefined, null])
+  } finally {
+    await nodes.close()
+  }
+}, 120_000)

@@ -78,15 +78,16 @@ export class LogStore implements Backend, LogListener {
     const end = await this.#replay(found, manifest)
     if (end.torn !== undefined) this.#options.onTornTail?.(end.torn)
     this.#log = new Log(this.#directory, this.#sizes, end, this)
-    if (manifest.format === 2) this.#log.allowReferences()
     // Beside the log's own preparations: the disk takes both at once.
     const synced = end.offset > segmentHeaderBytes ? thread.call('sync', end.segment) : undefined
     const unused = segments.filter((number) => number < manifest.firstSegment || number > end.segment)
     const next = unused.toSorted((a, b) => Math.abs(a - end.segment) - Math.abs(b - end.segment))
     const reusable = next.map((segment) => segmentPath(this.#directory, segment))
+    // Before the first write, because a reader of format 1 would misread what follows.
+    const upgraded = manifest.format === 1 ? thread.call('upgrade') : undefined
     // A full disk, most likely: what is there can be read.
-    const ready = this.#log.open(end, reusable).catch((error: SystemError) => this.#log!.poison(error))
-    await Promise.all([synced, ready])
+    const poison = (error: SystemError): void => this.#log!.poison(error)
+    await Promise.all([synced, upgraded?.catch(poison), this.#log.open(end, reusable).catch(poison)])
     this.#compaction!.work()
   }
 
@@ -171,12 +172,6 @@ export class LogStore implements Backend, LogListener {
       await this.#log!.flush()
       await this.#compaction!.settleAll()
     })
-  }
-
-  async upgrade(): Promise<void> {
-    if (this.#log!.failure === undefined) await this.#compaction!.upgrade().catch((error) => this.#log!.poison(error))
-    if (this.#log!.failure !== undefined) throw this.#log!.failure
-    this.#log!.allowReferences()
   }
 
   /** Resolves when what was removed so far is given back, as far as it is due, and no thread is at work. */

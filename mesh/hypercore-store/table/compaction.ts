@@ -124,11 +124,6 @@ export class Compaction {
     }
   }
 
-  /** Records format 2 in the manifest. */
-  upgrade(): Promise<void> {
-    return this.#thread.call('upgrade')
-  }
-
   /** Resolves when nothing is under way. */
   async idle(): Promise<void> {
     while (this.#working !== undefined) await this.#working

@@ -145,7 +145,7 @@ const calls = {
   },
 
   upgrade(): void {
-    if (manifest.format === 1) commit({ ...manifest, format: 2 })
+    commit({ ...manifest, format: 2 })
   },
 
   /** Makes tables of the manifest's first segment, which ends with the batch `sequence`. */

@@ -1,6 +1,6 @@
 // batch-writer.ts DIRECTORY COUNT: writes the batches up to COUNT of batches.ts, from the first that is not there on, some at
 // once, and after each one that is acknowledged makes DIRECTORY/ACKNOWLEDGED as long as its number, which test/shim.c records.
-// What it finds when it opens is acknowledged too, as a voter does. After a third of the batches it switches to format 2.
+// What it finds when it opens is acknowledged too, as a voter does.
 import { ftruncateSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { Random } from '../../../test/random/random.ts'
@@ -21,7 +21,6 @@ for (let number = found + 1; number <= Number(count);) {
     const own = number
     writes.push(store.write(batchOf(own), false).then(() => ftruncateSync(acknowledged, own)))
   }
-  if (number > Number(count) / 3) writes.push(store.upgrade())
   await Promise.all(writes)
 }
 await store.close()

@@ -1,5 +1,5 @@
 // crash-writer.ts DIRECTORY SEED: appends, truncates and clears one core until it is killed. Prints what it is about to do
-// (`truncate LENGTH`) and what is acknowledged (`is LENGTH FORK`), a line each. A longer core uses format 2, with blocks logged as references.
+// (`truncate LENGTH`) and what is acknowledged (`is LENGTH FORK`), a line each. The blocks of a longer core are logged as references.
 import { writeSync } from 'node:fs'
 import CoreStorage from 'hypercore-storage'
 import { Random } from '../../../test/random/random.ts'
@@ -26,7 +26,6 @@ for (;;) {
       Buffer.from(`block ${core.length + offset} of fork ${core.fork} ${'.'.repeat(random.below(700))}`),
     )
     if (core.length > 200) {
-      await backend.upgrade()
       const entries = blocks.map((value, offset): Put => {
         const payload = { block: core.length + offset, sizeBytes: value.byteLength - 3 }
         return { kind: 'put', key: `\xf0${offset}`, value, payload }

@@ -60,7 +60,7 @@ class FuzzRun {
 
   async step(): Promise<void> {
     const random = this.#random
-    await Promise.all([this.#write(), random.chance(1 / 30) && this.#db.backend.upgrade()])
+    await this.#write()
     if (random.chance(1 / 12)) await this.#appendBlocks()
     await this.#check(this.#db, this.#model)
     if (random.chance(1 / 15)) this.#snapshots.push({ db: this.#db.snapshot(), model: new Map(this.#model) })

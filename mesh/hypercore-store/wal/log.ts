@@ -40,7 +40,7 @@ export class Log {
   readonly #segmentBytes: number
   readonly #listener: LogListener
   readonly #thread = new DiskThread('mesh/hypercore-store/wal/log.worker.ts')
-  #context: SegmentContext = { pages: new Map(), payloads: undefined }
+  #context: SegmentContext = { pages: new Map(), payloads: new LoggedPayloads() }
   /** Whether the next batch starts a new segment, even if it would fit. */
   #endsEarly = false
   /** Of the last batch taken in, and the last one that is on the disk. */
@@ -99,11 +99,6 @@ export class Log {
 
   get failure(): StorePoisoned | undefined {
     return this.#failure
-  }
-
-  /** Call it once the manifest durably says format 2. */
-  allowReferences(): void {
-    this.#context.payloads ??= new LoggedPayloads()
   }
 
   /** Its file may be written over. */
@@ -214,7 +209,7 @@ export class Log {
   #beginSegment(): void {
     this.#segment++
     this.#offset = segmentHeaderBytes
-    this.#context = { pages: new Map(), payloads: this.#context.payloads && new LoggedPayloads() }
+    this.#context = { pages: new Map(), payloads: new LoggedPayloads() }
   }
 
   #openGroup(): CommitGroup {

@@ -4,13 +4,14 @@ import type { Entry } from '../../raft/entry.ts'
 import type { Message } from '../../raft/message.ts'
 import { decodeCommand, encodeCommand } from '../operations/command-codec.ts'
 import { decodeEntry, dropEncoding, encodeEntry } from '../raft-log/entry-codec.ts'
-import { decodeLogHeader, encodeLogHeader } from '../raft-log/header-block.ts'
+import { decodeLogHeader } from '../raft-log/header-block.ts'
 import { Damaged } from './damaged.ts'
 import { commonFeatureLevel, knownFeatureLevel, UpgradeNeeded } from './feature-level.ts'
 import { decodeMessage, encodeMessage } from './message-codec.ts'
 
 const random = new Random(Number(process.env.SEED ?? 1))
 const large = Number.MAX_SAFE_INTEGER
+const recordedHeader = Uint8Array.fromHex('01d9e00082616b830a02838161618080')
 
 function randomBytes(maxBytes: number): Uint8Array {
   return Uint8Array.from({ length: random.integer(0, maxBytes) }, () => random.integer(0, 255))
@@ -112,20 +113,15 @@ describe('the bytes of format 1', () => {
 
   test('a log header', () => {
     const base = { index: 10, term: 2, configuration: { voters: ['a'], outgoing: [], learners: [] } }
-    expect(Buffer.from(encodeLogHeader({ cluster: 'k', base })).toString('hex')).toMatchInlineSnapshot(
-      `"01d9e00082616b830a02838161618080"`,
-    )
+    expect(decodeLogHeader(recordedHeader)).toEqual({ cluster: 'k', base })
   })
 })
 
-test('entries, commands and headers come back as they were', () => {
+test('entries and commands come back as they were', () => {
   for (let round = 0; round < 200; round++) {
     for (const entry of randomEntries()) expect(decodeEntry(encodeEntry(entry))).toEqual(entry)
     const command = { featureLevel: 1, timeMs: random.next() * 1e13, payload: randomBytes(50) }
     expect(decodeCommand(encodeCommand(command))).toEqual(command)
-    const configuration = { voters: ['a', 'b'], outgoing: ['c'], learners: [] }
-    const header = { cluster: 'some cluster', base: { index: randomCount(), term: randomCount(), configuration } }
-    expect(decodeLogHeader(encodeLogHeader(header))).toEqual(header)
   }
 })
 
@@ -144,13 +140,10 @@ test('an entry is encoded once until it is on the disk, and kept with its data a
 test('what a newer build wrote is answered with "upgrade this node"', () => {
   const [message] = randomMessages()
   const newer = (bytes: Uint8Array) => Uint8Array.from(bytes, (byte, at) => (at === 0 ? 2 : byte))
-  const configuration = { voters: ['a'], outgoing: [], learners: [] }
-  const header = encodeLogHeader({ cluster: 'k', base: { index: 0, term: 0, configuration } })
   const command = { featureLevel: knownFeatureLevel + 1, timeMs: 1, payload: new Uint8Array() }
   for (const decode of [
     () => decodeMessage(newer(encodeMessage(message!)), 'a', 'b'),
     () => decodeEntry(newer(encodeEntry({ index: 1, term: 1, kind: 'empty', data: new Uint8Array() }))),
-    () => decodeLogHeader(newer(header)),
     () => decodeCommand(encodeCommand(command)),
   ]) {
     expect(decode).toThrow(UpgradeNeeded)
@@ -171,13 +164,7 @@ test('damaged bytes give one coded error and nothing else', () => {
       bytes: encodeEntry(randomEntries()[0] ?? { index: 1, term: 1, kind: 'empty', data: new Uint8Array() }),
       decode: decodeEntry,
     },
-    {
-      bytes: encodeLogHeader({
-        cluster: 'k',
-        base: { index: 1, term: 1, configuration: { voters: ['a'], outgoing: [], learners: [] } },
-      }),
-      decode: decodeLogHeader,
-    },
+    { bytes: recordedHeader, decode: decodeLogHeader },
   ]
   for (let round = 0; round < 300; round++) {
     for (const { bytes, decode } of seeds) {

@@ -36,7 +36,7 @@ export const flag: Field<boolean> = {
   },
 }
 
-/** A field that earlier releases neither send nor read. Optional fields come last. */
+/** A field that a message may omit. Optional fields come last. */
 export function optional<T>(field: Field<T>): Field<T | undefined> {
   return {
     isOptional: true,
@@ -61,7 +61,7 @@ const bytes: Field<Uint8Array> = {
   },
 }
 
-/** What earlier builds want to hear, and nobody here asks for. */
+/** Padding: a constant that the wire format has in this place, and that nobody reads. */
 export function always(value: unknown): Field<undefined> {
   return { encode: () => value, decode: () => undefined }
 }
@@ -100,7 +100,6 @@ const forkField = optional<Fork>({
   },
 })
 
-/** Builds before feature level 9 refuse more than three items. */
 const configuration: Field<Configuration> = {
   encode: ({ voters, outgoing, learners, pairing, fork }) => [
     voters,

@@ -23,7 +23,7 @@ type Type = Message['type']
 type Body<T extends Type> = Omit<Extract<Message, { type: T }>, 'type' | 'from' | 'to' | 'term' | 'isRoutine'>
 type Layouts = { [T in Type]: { [field in keyof Body<T>]-?: Field<Body<T>[field]> } }
 
-/** Earlier builds know a snapshot as parts: a number for all, the place of one, its bytes, and whether it is the last. */
+/** Only `snapshot` has a meaning. The other fields keep its place in the wire format. */
 const installSnapshot = {
   transfer: always(0),
   snapshot,
@@ -59,7 +59,6 @@ const layouts: Layouts = {
   'install-snapshot': installSnapshot,
   feed: { elsewhere: flag, commit: count, configuration: placedConfiguration, ...announcement },
   fed: { isFed: flag, match: count, configurationIndex: count },
-  // Earlier releases drop these with a warning, so they go only to nodes that take slow heartbeats.
   alarm: {},
   probe: {},
   'not-leader': {},
@@ -67,7 +66,7 @@ const layouts: Layouts = {
 
 /** By their numbers on the wire. */
 const types: (Type | undefined)[] = Object.keys(layouts) as Type[]
-// Reserved: with it earlier builds answer a part of a snapshot that is not the last, and none sends such a part.
+// This number is unused.
 types.splice(14, 0, undefined)
 const fieldsOf = new Map(
   Object.entries(layouts).map(([type, fields]) => [type, Object.entries(fields) as [string, Field<unknown>][]]),

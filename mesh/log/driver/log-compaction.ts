@@ -3,14 +3,13 @@ import type { Index } from '../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../raft/message.ts'
 import type { Raft } from '../../raft/raft.ts'
 import type { Operations } from '../operations/operations.ts'
-import type { LogWrite } from '../raft-log/log-format.ts'
-import type { RaftLog } from '../raft-log/raft-log.ts'
+import type { LogWrite, RaftLog } from '../raft-log/raft-log.ts'
 import { EntryRetention } from './entry-retention.ts'
 
 export type DurableOperations = Pick<Operations, 'durableLength' | 'writeNow'>
 
 interface LogCompactionOptions {
-  log: Pick<RaftLog, 'base' | 'compact' | 'isUpgraded'>
+  log: Pick<RaftLog, 'base' | 'compact'>
   operations: DurableOperations
   clock: Clock
   maxKeptBytes?: number
@@ -42,13 +41,13 @@ export class LogCompaction {
     const { log, operations, clock } = this.#options
     const { base, logBytes } = this.#raft.tail
     const { voters, outgoing, learners } = log.base.configuration
-    const isAlone = log.isUpgraded && voters.length + outgoing.length + learners.length === 1
+    const isAlone = voters.length + outgoing.length + learners.length === 1
     const droppable = this.#retention.droppableIndex(
       { base: base.index, applied, logBytes, isAlone },
       clock.monotonicMs(),
     )
     if (droppable <= base.index) return undefined
-    if (!log.isUpgraded || operations.durableLength < droppable) operations.writeNow()
+    if (operations.durableLength < droppable) operations.writeNow()
     const durable = Math.min(applied, operations.durableLength)
     const next = this.#raft.snapshotMetadata(Math.min(droppable, durable))
     if (next === undefined || next.index <= base.index) return undefined

@@ -1,6 +1,6 @@
 import type { Effects } from '../../raft/effects.ts'
 import type { Entry } from '../../raft/entry.ts'
-import type { LogWrite } from '../raft-log/log-format.ts'
+import type { LogWrite } from '../raft-log/raft-log.ts'
 
 /** A block beyond this does not grow by further records. */
 const maxMergedEntries = 4096

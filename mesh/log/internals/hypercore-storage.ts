@@ -15,7 +15,7 @@ export function blockPrefixAt(dataPointer: number): string {
 }
 
 /**
- * Removes the data of deleted cores, which releases up to 0.5.0 could leave behind. No core may be created meanwhile,
+ * Removes the data of deleted cores, which an earlier release may have left behind. No core may be created meanwhile,
  * and no core may have named sessions.
  */
 export async function removeOrphans(storage: CoreStorage): Promise<void> {

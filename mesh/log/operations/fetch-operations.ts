@@ -37,8 +37,6 @@ export async function fetchOperations(options: FetchOptions): Promise<number> {
     await fetchBlocks(core, stream, wanted)
     if (firstMissing(core, await floorOf(core)) < core.length)
       throw new Error('some operations are still missing: fetch again')
-    // After a downgrade, a merge would fail at damaged bytes even though they are cleared.
-    if (damaged.length > 0) await storage.compact()
     return core.length
   } finally {
     await closeCore(core)
@@ -86,7 +84,7 @@ export async function fetchBlocks(core: Hypercore, stream: Duplex, wanted: reado
     await Promise.race([core.download({ start: firstMissing(core, floor), end: core.length }).done(), closed])
     core.off('download', progressed)
     clearTimeout(timer)
-    // A peer of an earlier release may have blocks that it cannot prove, and ends when it is asked for them.
+    // The peer may have old blocks that it cannot prove, and closes the stream when it is asked for them.
     await fetchWanted(core, wanted, closed).catch(() => {})
   } finally {
     clearTimeout(timer)

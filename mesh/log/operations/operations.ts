@@ -46,7 +46,7 @@ export class Operations {
   #floor: number
   readonly #pruning: TreePruning
   readonly #appendWatchers = new Set<() => void>()
-  /** A fetch, or the feed of an earlier release, ended before all blocks of the core's length had arrived. */
+  /** A fetch ended before all blocks of the core's length had arrived. */
   #hasTail: boolean
 
   private constructor(core: Hypercore, floor: number, knownLevel: number) {
@@ -209,7 +209,7 @@ export class Operations {
     if (end > this.#floor) await raiseFloor(this.#core, end)
     this.#floor = Math.max(this.#floor, end)
     for (const [first, behind] of kept) await this.#core.clear(first, behind)
-    await this.#pruning.prune(kept)
+    await this.#pruning.prune(kept, this.#floor)
   }
 
   /** Of the blocks before this one, which a state from elsewhere has applied, only the last is fetched. */
@@ -234,7 +234,7 @@ export class Operations {
     return firstMissing(this.#core, this.#floor) >= this.#core.length
   }
 
-  /** Serves the blocks to learners and laggards. */
+  /** Serves the blocks to nodes that lag. */
   replicate(isInitiator: boolean): Duplex {
     this.writeNow()
     return this.#core.replicate(isInitiator)

@@ -8,13 +8,13 @@ import { Random } from '../../../test/random/random.ts'
 import { silentLogger } from '../../logger/logger.ts'
 import { openStorage } from '../storage.ts'
 import { fetchBlocks } from './fetch-operations.ts'
-import { openOperationsCoreIn, raiseFloor } from './operations-core.ts'
+import { floorOf, openOperationsCoreIn, raiseFloor } from './operations-core.ts'
 import { TreePruning } from './tree-pruning.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-tree-pruning-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const sizes = { keptBlocks: 64, stretchBlocks: 32 }
+const stretchBlocks = 32
 const textOf = (index: number) => Buffer.from(`block ${index}`)
 const textsOf = (count: number) => Array.from({ length: count }, (_, index) => textOf(index))
 
@@ -36,13 +36,14 @@ async function keysIn({ db }: CoreStorage): Promise<number> {
 async function clear(core: Hypercore, pruning: TreePruning, blocks: readonly number[]): Promise<void> {
   const ranges = blocks.map((block) => [block, block + 1] as const)
   for (const [first, end] of ranges) await core.clear(first, end)
-  await pruning.prune(ranges)
+  await raiseFloor(core, Math.max(await floorOf(core), ranges.at(-1)?.[1] ?? 0))
+  await pruning.prune(ranges, await floorOf(core))
 }
 
 test('whatever is cleared, in whichever order: what is kept can be proven to a peer without any of it', async () => {
   const random = new Random(Number(process.env.SEED ?? 11))
   await withCore(async (core) => {
-    const pruning = new TreePruning(core, sizes)
+    const pruning = new TreePruning(core, stretchBlocks)
     const kept = new Set<number>()
     while (core.length < 600) {
       const count = random.integer(1, 60)
@@ -63,7 +64,7 @@ test('whatever is cleared, in whichever order: what is kept can be proven to a p
 
 test('a peer of any length can go on, also where the tree that it stands on is gone', async () => {
   await withCore(async (core) => {
-    const pruning = new TreePruning(core, sizes)
+    const pruning = new TreePruning(core, stretchBlocks)
     await core.append(textsOf(300))
     // One in fifty stays.
     await clear(
@@ -71,7 +72,7 @@ test('a peer of any length can go on, also where the tree that it stands on is g
       pruning,
       Array.from({ length: 290 }, (_, block) => block).filter((block) => block % 50 !== 0),
     )
-    for (const length of [1, 3, 6, 41, 127, 200, 255, 263, 289]) {
+    for (const length of [1, 3, 6, 41, 127, 200, 255, 263, 289, 290, 291, 299]) {
       await withCore(async (peer) => {
         await peer.append(textsOf(length))
         await raiseFloor(peer, 290)
@@ -83,9 +84,31 @@ test('a peer of any length can go on, also where the tree that it stands on is g
   })
 }, 60_000)
 
+test('a peer that asks from a pruned length holds no other up, and goes on once it has raised its floor', async () => {
+  await withCore(async (core) => {
+    await core.append(textsOf(300))
+    await clear(core, new TreePruning(core, stretchBlocks), [...Array(290).keys()])
+    await withCore(async (peer) => {
+      await peer.append(textsOf(263))
+      const stream = core.replicate(true)
+      const stalled = fetchBlocks(peer, stream).catch((error: Error) => error.message)
+      await core.append(textOf(300))
+      await withCore(async (other) => {
+        await raiseFloor(other, 290)
+        await fetchBlocks(other, core.replicate(true))
+      })
+      stream.destroy()
+      expect(await stalled).toContain('disconnected or stalled')
+      await raiseFloor(peer, 290)
+      await fetchBlocks(peer, core.replicate(true))
+      expect(`${await peer.get(300, { wait: false })}`).toBe('block 300')
+    })
+  })
+}, 60_000)
+
 test('a core of whose blocks the newest are kept takes no more room with time', async () => {
   await withCore(async (core, storage) => {
-    const pruning = new TreePruning(core, sizes)
+    const pruning = new TreePruning(core, stretchBlocks)
     const keys: number[] = []
     for (let length = 0; length < 1600; length += 100) {
       await core.append(textsOf(length + 100).slice(length))
@@ -97,6 +120,6 @@ test('a core of whose blocks the newest are kept takes no more room with time', 
       keys.push(await keysIn(storage))
     }
     // A root of each stretch that is gone is left.
-    expect(keys.at(-1)! - keys[3]!).toBeLessThan(3 * (1200 / sizes.stretchBlocks))
+    expect(keys.at(-1)! - keys[3]!).toBeLessThan(3 * (1200 / stretchBlocks))
   })
 }, 60_000)

@@ -2,13 +2,11 @@ import type Hypercore from 'hypercore'
 import { bitfieldOf, treeWriteOf } from '../internals/hypercore.ts'
 
 /** Done as one; a cluster at rest has as many operations in a week. */
-const stretchBlocks = 65_536
-/** Of the newest blocks the whole tree is kept, 100 MB: a node of an earlier release that lags asks for any of it. */
-const keptBlocks = 2 ** 20
+const defaultStretchBlocks = 65_536
 /** Smaller subtrees are not worth the removals. */
 const minBlocks = 4
 const removalsAtOnce = 256
-/** What an earlier release left may be hundreds: the rest is for the next time, so that a node that ends need not wait for it. */
+/** Hundreds may be due. The rest is left for the next time, so that a node that stops need not wait for them. */
 const stretchesAtOnce = 8
 
 const prunedKey = 'pruned'
@@ -19,34 +17,30 @@ const prunedKey = 'pruned'
  */
 export class TreePruning {
   readonly #core: Hypercore
-  readonly #keptBlocks: number
   readonly #stretchBlocks: number
   /** Before this block the tree is pruned. */
   #end: number | undefined
 
-  constructor(core: Hypercore, sizes = { keptBlocks, stretchBlocks }) {
+  constructor(core: Hypercore, stretchBlocks = defaultStretchBlocks) {
     this.#core = core
-    this.#keptBlocks = sizes.keptBlocks
-    this.#stretchBlocks = sizes.stretchBlocks
+    this.#stretchBlocks = stretchBlocks
   }
 
-  /** After these blocks have been cleared, durably. Ranges are `[first, end)`. */
-  async prune(cleared: readonly (readonly [number, number])[]): Promise<void> {
+  /**
+   * Call it after these blocks have been cleared, durably. Ranges are `[first, end)`. The tree from `floor` on stays whole, because a
+   * block that is missing there is still to be fetched.
+   */
+  async prune(cleared: readonly (readonly [number, number])[], floor: number): Promise<void> {
+    const limit = floor - (floor % this.#stretchBlocks)
     const stored = this.#end ?? Number((await this.#core.getUserData(prunedKey)) ?? 0)
-    // A core that began anew is shorter than it was.
-    let end = Math.min(stored, this.#lastStretch())
+    let end = Math.min(stored, limit)
     for (const [first, behind] of cleared) await this.#pruneWithin(first, Math.min(behind, end))
-    const last = Math.min(this.#lastStretch(), end + stretchesAtOnce * this.#stretchBlocks)
+    const last = Math.min(limit, end + stretchesAtOnce * this.#stretchBlocks)
     for (; end < last; end += this.#stretchBlocks) {
       await this.#pruneWithin(end, end + this.#stretchBlocks)
       await this.#core.setUserData(prunedKey, `${end + this.#stretchBlocks}`)
     }
     this.#end = end
-  }
-
-  #lastStretch(): number {
-    const old = Math.max(this.#core.length - this.#keptBlocks, 0)
-    return old - (old % this.#stretchBlocks)
   }
 
   async #pruneWithin(first: number, end: number): Promise<void> {

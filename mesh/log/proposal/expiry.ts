@@ -1,6 +1,6 @@
 /**
  * A forwarded proposal can wait in a cut link for long after its request has failed, and its author may be revoked meanwhile.
- * Its number therefore carries an expiry time. Earlier releases treat the number as opaque, and count up from below 2^48.
+ * Its number therefore carries an expiry time. A number below 2^52 has none.
  */
 
 const expiringBase = 2 ** 52

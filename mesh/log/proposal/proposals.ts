@@ -91,6 +91,7 @@ export class Proposals {
   #append(payload: Uint8Array, wasDeferred: boolean): Promise<ProposalOutcome> {
     const { mayDelay, featureLevel, append } = this.#options
     const mayWait = wasDeferred || mayDelay?.(payload) === true
+    // Below that level, readers take a block for a single payload. An upgraded or new log is there until its level is raised.
     return featureLevel() < compactStorageLevel ? append(payload, mayWait) : this.#batches.propose(payload, mayWait)
   }
 

@@ -33,7 +33,7 @@ export class Timestamps {
       : agreed.then(() => this.#propose(payload, mayWait, featureLevel))
   }
 
-  /** Sets cluster time back. Every member must know `timeSetLevel`. */
+  /** Sets cluster time back. */
   async setBack(toMs: number): Promise<ProposalOutcome> {
     const { clock, newest, propose } = this.#options
     const { timeMs: wasMs, featureLevel } = newest()

@@ -14,8 +14,7 @@ const root = mkdtempSync(join(tmpdir(), 'skein-core-data-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const secret = new Uint8Array(32).fill(3)
-const openLog = (storage: CoreStorage) =>
-  RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0), entriesPerCore: 10 })
+const openLog = (storage: CoreStorage) => RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0) })
 
 const openNamed = (storage: CoreStorage, name: string) => openCore(storage, keyPairOf(Buffer.alloc(32, name)))
 
@@ -25,24 +24,7 @@ async function keysIn({ db }: CoreStorage): Promise<number> {
   return count
 }
 
-test('of cores that the log has left nothing stays, however many there were', async () => {
-  const storage = new CoreStorage(mkdtempSync(join(root, 'many-')))
-  const operations = await openNamed(storage, 'operations')
-  await operations.append([Buffer.from('first'), Buffer.from('second')])
-  const log = await openLog(storage)
-  const keysAfter: number[] = []
-  for (let index = 1; index <= 200; index++) {
-    await log.write({ entries: [entryOf(index, 1)] })
-    if (index % 10 === 0) await log.compact(baseAt(index, 1))
-    if (index % 50 === 0) keysAfter.push(await keysIn(storage))
-  }
-  expect(new Set(keysAfter).size).toBe(1)
-  expect(`${await operations.get(1)}`).toBe('second')
-  await log.close()
-  await storage.close()
-})
-
-test('what an earlier release or a crash left of them goes when the log is opened', async () => {
+test('what an earlier release or a crash left of deleted cores goes when the log is opened', async () => {
   const storage = new CoreStorage(mkdtempSync(join(root, 'left-')))
   const operations = await openNamed(storage, 'operations')
   await operations.append(Buffer.from('kept'))
@@ -55,7 +37,7 @@ test('what an earlier release or a crash left of them goes when the log is opene
   for (const core of left) {
     await core.append(Array.from({ length: 100 }, () => Buffer.alloc(500)))
     await closeCore(core)
-    // Up to 0.5.0, deleting a core removed only its name.
+    // An earlier release deleted only a core's name.
     const write = storage.db.write({ autoDestroy: true })
     const name = store.core(core.discoveryKey)
     write.tryDeleteRange(name, Buffer.concat([name, Buffer.of(0)]))

@@ -7,7 +7,7 @@ import { count, snapshot, text } from '../codec/fields.ts'
 
 /** What of a Raft log is not an entry. */
 export interface LogState extends HardState {
-  /** The number of the core that holds the entries; 0 in a plain log. */
+  /** Always 0, except in an earlier release's log: the number of the core that holds the entries. */
   core: number
   /** Entries up to here are compacted. */
   base: SnapshotMetadata

@@ -6,15 +6,7 @@ import CoreStorage from 'hypercore-storage'
 import { messageOf } from '../../../test/lab/failure.ts'
 import { Random } from '../../../test/random/random.ts'
 import { RaftLog } from './raft-log.ts'
-import {
-  baseAt,
-  emptyModel,
-  entriesOf,
-  entriesPerCore,
-  entryOf,
-  type Model,
-  randomStep,
-} from './test/raft-log-model.ts'
+import { baseAt, emptyModel, entriesOf, entryOf, type Model, randomStep } from './test/raft-log-model.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-raft-log-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
@@ -104,29 +96,11 @@ test('compacted entries are gone, the others keep their place', async () => {
   })
 })
 
-test('after enough of them a new core begins with what is left', async () => {
+test('a compaction that is due deletes all that may go, and otherwise nothing', async () => {
   const path = directory()
-  const { log, close } = await open(path, { entriesPerCore: 10 })
-  await log.write({ hardState: { term: 4, votedFor: 'a' }, entries: [] })
-  for (let index = 1; index <= 45; index++) {
-    await log.write({ entries: [entryOf(index, 4)] })
-    if (index % 5 === 0) await log.compact(baseAt(index - 2, 4))
-  }
-  expect(await entriesOf(log)).toEqual([entryOf(44, 4), entryOf(45, 4)])
-  await close()
-  await reopened(path, async (log) => {
-    expect(log.hardState).toEqual({ term: 4, votedFor: 'a' })
-    expect(await entriesOf(log)).toEqual([entryOf(44, 4), entryOf(45, 4)])
-  })
-})
-
-test('a new core takes only what must stay along; until then what may go stays', async () => {
-  const path = directory()
-  const { log, close } = await open(path, { entriesPerCore: 10 })
+  const { log, close } = await open(path)
   await log.write({ entries: Array.from({ length: 40 }, (_, at) => entryOf(at + 1, 4)) })
   await log.compact(baseAt(8, 4), baseAt(38, 4))
-  expect(log.base).toEqual(baseAt(8, 4))
-  await log.compact(baseAt(20, 4), baseAt(38, 4))
   expect(log.base).toEqual(baseAt(38, 4))
   await log.compact(baseAt(30, 4), baseAt(39, 4))
   expect(log.base).toEqual(baseAt(38, 4))
@@ -178,17 +152,17 @@ test('a gap is refused, and after a failed write all later ones are', async () =
 test('random writes, compactions and new starts, against a plain model', async () => {
   const random = new Random(Number(process.env.SEED ?? 5))
   const path = directory()
-  let { log, close } = await open(path, { entriesPerCore })
+  let { log, close } = await open(path)
   let model = emptyModel
   for (let step = 0; step < 300; step++) {
     if (random.chance(0.05)) {
       await close()
-      ;({ log, close } = await open(path, { entriesPerCore }))
+      ;({ log, close } = await open(path))
     }
     const { act, after } = randomStep(random, model)
     await act(log)
     model = after
-    expect(await contentOf(log)).toEqual(contentIn(model))
+    expect(await contentOf(log)).toEqual(model)
   }
   await close()
 }, 120_000)
@@ -213,15 +187,11 @@ test('kill -9 while writing: what was acknowledged is there, and each write is t
     for (let step = 0; step < acknowledged; step++) model = randomStep(random, model).after
     const found = await reopened(path, contentOf)
     // The write under way may have reached the disk.
-    const isNext = !Bun.deepEquals(found, contentIn(model))
-    expect(found).toEqual(contentIn(isNext ? randomStep(random, model).after : model))
+    const isNext = !Bun.deepEquals(found, model)
+    expect(found).toEqual(isNext ? randomStep(random, model).after : model)
   }
 }, 120_000)
 
-async function contentOf(log: RaftLog): Promise<Omit<Model, 'start'>> {
+async function contentOf(log: RaftLog): Promise<Model> {
   return { hardState: log.hardState, base: log.base, entries: await entriesOf(log) }
-}
-
-function contentIn({ hardState, base, entries }: Model): Omit<Model, 'start'> {
-  return { hardState, base, entries }
 }

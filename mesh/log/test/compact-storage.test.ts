@@ -1,11 +1,8 @@
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeManifest, manifestName } from '../../hypercore-store/manifest.ts'
 import type { Call } from '../../hypercore-store/test/recording.ts'
-import { silentLogger } from '../../logger/logger.ts'
 import { compactStorageLevel } from '../codec/feature-level.ts'
-import { openStorage } from '../storage.ts'
 import { TestLogs } from './member-logs.ts'
 import { cutPower } from './power-cuts.ts'
 import { numberedPayload, numbersIn, openSmallVoter } from './small-voter.ts'
@@ -13,22 +10,14 @@ import { numberedPayload, numbersIn, openSmallVoter } from './small-voter.ts'
 const root = mkdtempSync('/dev/shm/skein-compact-')
 afterAll(() => rmSync(root, { recursive: true }))
 
-const program = join(import.meta.dir, 'upgrade-writer.ts')
+const program = join(import.meta.dir, 'numbered-writer.ts')
 const range = (first: number, count: number): number[] => Array.from({ length: count }, (_, at) => first + at)
-const formatOf = (directory: string): number =>
-  decodeManifest(readFileSync(join(directory, 'db', manifestName)), '').format
 
-test('a power cut before, at any point of, or after the switch to compact storage loses nothing', async () => {
+test('a power cut loses no acknowledged payload', async () => {
   await cutPower({
     program,
     cuts: Number(process.env.CUTS ?? 10),
     seed: Number(process.env.SEED ?? 1),
-    pointsIn(calls) {
-      const first = calls.findIndex(({ data }) => data.includes('"format":2'))
-      const last = calls.findIndex(({ path, offset }) => path.endsWith('ACKNOWLEDGED') && offset === 24)
-      expect(first).toBeWithin(1, last)
-      return range(first, last - first)
-    },
     async check(directory, acknowledged) {
       const { log, delivered } = await openSmallVoter(directory)
       await log.propose(numberedPayload(0))
@@ -36,11 +25,6 @@ test('a power cut before, at any point of, or after the switch to compact storag
       expect(delivered.length).toBeGreaterThan(acknowledged)
       expect(delivered).toEqual([...range(1, delivered.length - 1), 0])
       if (acknowledged > 0) expect(log.term).toBeGreaterThan(1)
-      const storage = openStorage(directory, silentLogger)
-      await storage.ready()
-      const cores = await Array.fromAsync(storage.createCoreStream())
-      await storage.close()
-      expect([formatOf(directory), cores.length]).toEqual(log.featureLevel < compactStorageLevel ? [1, 3] : [2, 1])
     },
   })
 }, 1_200_000)
@@ -60,14 +44,11 @@ test('a payload is written to one segment and one table, unless a segment ends b
   expect(others.length).toBeLessThan(15)
 }, 120_000)
 
-test('the format changes only at its feature level, and scrub erases cleared payloads of both formats', async () => {
+test('scrub erases cleared payloads from before and after the level that allows batches', async () => {
   const { log } = await openSmallVoter(root)
   for (const number of range(1, 300)) {
     await log.propose(numberedPayload(number))
-    if (number === 1) await log.raiseFeatureLevel(compactStorageLevel - 1)
-    if (number !== 50) continue
-    expect(formatOf(root)).toBe(1)
-    await log.raiseFeatureLevel(compactStorageLevel)
+    if (number === 50) await log.raiseFeatureLevel(compactStorageLevel)
   }
   const erased = [10, 50, 150, 299]
   for (const index of range(0, log.length)) {
@@ -78,10 +59,9 @@ test('the format changes only at its feature level, and scrub erases cleared pay
   await log.close()
   const left = new Set(readdirSync(join(root, 'db')).flatMap((name) => numbersIn(readFileSync(join(root, 'db', name)))))
   expect(range(1, 300).filter((number) => !left.has(number))).toEqual(erased)
-  expect(formatOf(root)).toBe(2)
 }, 120_000)
 
-test('a voter that missed the switch catches up from restarted peers, and a promoted learner keeps its log', async () => {
+test('a voter that missed a raise of the level catches up from restarted peers, and a promoted learner keeps its log', async () => {
   const logs = await new TestLogs(join(root, 'cluster'), ['1', '2', '3']).all()
   const write = async (first: number): Promise<void> => {
     for (const number of range(first, 8)) {
@@ -113,5 +93,4 @@ test('a voter that missed the switch catches up from restarted peers, and a prom
     expect(new Set(numbers)).toEqual(new Set(range(1, 16)))
   }
   await logs.close()
-  expect(logs.ids.map((id) => formatOf(join(logs.directory, id)))).toEqual([2, 2, 2, 2])
 }, 120_000)

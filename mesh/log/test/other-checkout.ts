@@ -61,13 +61,13 @@ async function checkOperations(writer: Checkout, reader: Checkout): Promise<void
   }
 }
 
-/** The checkouts take turns on one log. Each turn truncates, appends and compacts, and some replace the log's core. */
+/** The checkouts take turns on one log. Each turn truncates, appends and compacts. */
 async function checkRaftLog(first: Checkout, second: Checkout): Promise<void> {
   const directory = mkdtempSync(join(root, 'raft-'))
   for (let turn = 0, last = 0; turn < 8; turn++, last += 20) {
     const code = turn % 2 === 0 ? first : second
     const storage = code.openStorage(directory, silentLogger)
-    const log = await code.RaftLog.open({ storage, secret: seed, cluster: 'k', base: baseAt(0, 0), entriesPerCore: 50 })
+    const log = await code.RaftLog.open({ storage, secret: seed, cluster: 'k', base: baseAt(0, 0) })
     const from = Math.max(1, last - 4)
     const stored = (await log.entries()).map(({ index, term, data }) => [index, term, `${Buffer.from(data)}`])
     assert.deepEqual(

@@ -8,13 +8,13 @@ import { smallSizes } from '../../hypercore-store/test/fuzz.ts'
 import { fetchBlocks } from '../operations/fetch-operations.ts'
 import { firstMissing, floorOf, openOperationsCoreIn, raiseFloor } from '../operations/operations-core.ts'
 import { RaftLog } from '../raft-log/raft-log.ts'
-import { baseAt, emptyModel, entriesOf, entriesPerCore, randomStep } from '../raft-log/test/raft-log-model.ts'
+import { baseAt, emptyModel, entriesOf, randomStep } from '../raft-log/test/raft-log-model.ts'
 import { cutPower } from './power-cuts.ts'
 
 const cuts = Number(process.env.CUTS ?? 25)
 const seed = Number(process.env.SEED ?? 1)
 
-test('a Raft log that goes from core to core loses nothing acknowledged in a power cut', async () => {
+test('a Raft log loses nothing acknowledged in a power cut', async () => {
   await cutPower({
     program: join(import.meta.dir, '../raft-log/test/raft-log-writer.ts'),
     cuts,
@@ -22,15 +22,14 @@ test('a Raft log that goes from core to core loses nothing acknowledged in a pow
     async check(directory, acknowledged) {
       const storage = new CoreStorage(directory, { sizes: smallSizes })
       const secret = new Uint8Array(32).fill(3)
-      const log = await RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0), entriesPerCore })
+      const log = await RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0) })
       const found = { hardState: log.hardState, base: log.base, entries: await entriesOf(log) }
       const random = new Random(seed)
       let model = emptyModel
-      const contentOf = ({ hardState, base, entries }: typeof model) => ({ hardState, base, entries })
       for (let step = 0; step < acknowledged; step++) model = randomStep(random, model).after
       // The step under way may have reached the disk.
-      if (!Bun.deepEquals(found, contentOf(model))) model = randomStep(random, model).after
-      expect(found).toEqual(contentOf(model))
+      if (!Bun.deepEquals(found, model)) model = randomStep(random, model).after
+      expect(found).toEqual(model)
       await log.close()
       await storage.close()
     },

@@ -57,7 +57,7 @@ test('a cluster begins anew from an image: the same values, later revisions, not
   const viewFile = join(directory, 'view.sqlite')
   const header = await importImage(chunksOf(bytes), { viewFile, logger: silentLogger, as: 'anew' })
   expect(header).toMatchObject({ history: false, about: { cluster: 'test' }, position: { revision } })
-  // That of the log, so that nodes of the release before can take it.
+  // That of the log, so that the previous release can read it until the upgrade is confirmed.
   expect(header.featureLevel).toBe(1)
   const anew = await open(directory, 2)
   expect(anew.store.revision).toBe(revision + revisionGap)

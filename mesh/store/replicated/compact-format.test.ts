@@ -167,7 +167,7 @@ function randomWrite(random: Random): Transaction {
 }
 
 test.each(times(Number(process.env.SEEDS ?? 3), (seed) => seed + 1))(
-  'the state and its recent past survive the switch, retention and restarts (seed %d)',
+  'the state and its recent past survive the raise to batches, retention and restarts (seed %d)',
   async (seed) => {
     const random = new Random(seed)
     const shown = ({ entries }: Listing) =>

@@ -50,7 +50,7 @@ export class TestNodes {
     this.links.heal(id)
     links.setPeers(new Map(ids.map((peer) => [peer, nowhere])))
     const { log, store } = await replication.open(
-      // The tests raise the level themselves. Whatever is superseded is cleared.
+      // Whatever is superseded is cleared.
       {
         createsLog: id === '1' && this.isFounding,
         newLogLevel: 0,

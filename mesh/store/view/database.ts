@@ -147,7 +147,7 @@ function open(file: string): Database {
   }
 }
 
-/** Both stay empty before `compactStorageLevel`, and earlier releases ignore them. */
+/** The view of an earlier release may lack these tables. */
 function addCompactTables(database: Database): void {
   database.transaction(() => {
     database.run(
@@ -158,7 +158,7 @@ function addCompactTables(database: Database): void {
   })()
 }
 
-/** Values that came with an image, and so are in no transaction, after their key has changed. Earlier releases ignore the table. */
+/** Values that came with an image, and so are in no transaction, after their key has changed. */
 function addOriginals(database: Database): void {
   database.run(
     'CREATE TABLE IF NOT EXISTS originals(key TEXT PRIMARY KEY, value BLOB NOT NULL, revision INT NOT NULL, replaced INT NOT NULL)',

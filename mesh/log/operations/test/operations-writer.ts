@@ -14,7 +14,7 @@ const core = await openOperationsCoreIn(
   new Uint8Array(32).fill(7),
   1,
 )
-const pruning = new TreePruning(core, { keptBlocks: 64, stretchBlocks: 32 })
+const pruning = new TreePruning(core, 32)
 const acknowledged = openSync(join(directory, 'db/ACKNOWLEDGED'), 'w')
 let floor = 0
 while (core.length < 600) {
@@ -27,7 +27,10 @@ while (core.length < 600) {
   // Some stay, as what history shows does.
   const cleared = Array.from({ length: end - floor }, (_, at) => floor + at).filter(() => random.chance(0.9))
   for (const block of cleared) await core.clear(block)
-  await pruning.prune(cleared.map((block) => [block, block + 1] as const))
+  await pruning.prune(
+    cleared.map((block) => [block, block + 1] as const),
+    end,
+  )
   floor = end
 }
 process.exit()

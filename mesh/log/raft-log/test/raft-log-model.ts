@@ -1,22 +1,14 @@
 import type { Random } from '../../../../test/random/random.ts'
 import type { Entry } from '../../../raft/entry.ts'
 import type { SnapshotMetadata } from '../../../raft/message.ts'
-import type { LogWrite } from '../log-format.ts'
-import type { RaftLog } from '../raft-log.ts'
+import type { LogWrite, RaftLog } from '../raft-log.ts'
 
 /** What a Raft log should hold. */
 export interface Model {
   hardState: { term: number; votedFor: string | null }
   base: SnapshotMetadata
   entries: Entry[]
-  /** Where its core begins. Undefined after the upgrade. */
-  start: number | undefined
 }
-
-/** Few, so that new cores begin often. */
-export const entriesPerCore = 20
-/** Reached after about a hundred steps. */
-const upgradeIndex = 200
 
 function randomWrite(random: Random, { hardState, base, entries }: Model): LogWrite {
   const votes = random.chance(0.3)
@@ -41,11 +33,10 @@ function afterWrite(model: Model, { hardState, snapshot, truncateFrom, entries }
     hardState: hardState ?? model.hardState,
     base: snapshot ?? model.base,
     entries: [...kept, ...entries],
-    start: model.start === undefined ? undefined : (snapshot?.index ?? model.start),
   }
 }
 
-export const emptyModel: Model = { hardState: { term: 0, votedFor: null }, base: baseAt(0, 0), entries: [], start: 0 }
+export const emptyModel: Model = { hardState: { term: 0, votedFor: null }, base: baseAt(0, 0), entries: [] }
 
 export function baseAt(index: number, term: number): SnapshotMetadata {
   return { index, term, configuration: { voters: ['a'], outgoing: [], learners: [] } }
@@ -66,11 +57,8 @@ interface Step {
   after: Model
 }
 
-/** To be done to a log of `entriesPerCore`. */
 export function randomStep(random: Random, model: Model): Step {
   const last = model.base.index + model.entries.length
-  if (last > upgradeIndex && model.start !== undefined)
-    return { act: (log) => log.upgrade(), after: { ...model, start: undefined } }
   if (random.chance(0.9)) {
     const write = randomWrite(random, model)
     // Entries of its own: what is written carries its encoding along.
@@ -82,8 +70,6 @@ export function randomStep(random: Random, model: Model): Step {
   const furthest = random.integer(index, last)
   const act = (log: RaftLog) => log.compact(baseAt(index, termAt(index)), baseAt(furthest, termAt(furthest)))
   if (index === model.base.index) return { act, after: model }
-  const isNewCore = model.start !== undefined && index - model.start >= entriesPerCore
-  const end = isNewCore || model.start === undefined ? furthest : index
-  const entries = model.entries.filter((entry) => entry.index > end)
-  return { act, after: { ...model, base: baseAt(end, termAt(end)), entries, start: isNewCore ? end : model.start } }
+  const entries = model.entries.filter((entry) => entry.index > furthest)
+  return { act, after: { ...model, base: baseAt(furthest, termAt(furthest)), entries } }
 }

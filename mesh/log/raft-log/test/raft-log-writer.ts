@@ -8,14 +8,14 @@ import CoreStorage from 'hypercore-storage'
 import { Random } from '../../../../test/random/random.ts'
 import { smallSizes } from '../../../hypercore-store/test/fuzz.ts'
 import { RaftLog } from '../raft-log.ts'
-import { baseAt, emptyModel, entriesPerCore, randomStep } from './raft-log-model.ts'
+import { baseAt, emptyModel, randomStep } from './raft-log-model.ts'
 
 const [directory = '', seed] = process.argv.slice(2)
 const isRecorded = existsSync(join(directory, 'db'))
 const random = new Random(Number(seed))
 const storage = new CoreStorage(directory, isRecorded ? { sizes: smallSizes } : {})
 const secret = new Uint8Array(32).fill(3)
-const log = await RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0), entriesPerCore })
+const log = await RaftLog.open({ storage, secret, cluster: 'k', base: baseAt(0, 0) })
 const acknowledged = isRecorded ? openSync(join(directory, 'db/ACKNOWLEDGED'), 'w') : undefined
 let model = emptyModel
 for (let step = 1; !isRecorded || step <= 400; step++) {
