@@ -9,6 +9,7 @@ import of040 from '../../test/fixtures/site-witnesses/0.4.0.json'
 import of060 from '../../test/fixtures/site-witnesses/0.6.0.json'
 import { writeCrds } from '../control/controller-runtime/crd-installer.ts'
 import { siteCrds } from '../feature/sites/sites/state.ts'
+import { dataDirectoryAt } from '../framework/data-directory.ts'
 import type { MigratedCluster } from './migration.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
 
@@ -29,7 +30,14 @@ test.each<[string, Record<string, string>, Record<string, SiteSpec>]>([
   })
   const api = cleanup.adopt(await startLocalApi({ store, clock, log, peer: 'a' }), (one) => one.stop())
   const client = api.client('system:skein:migration')
-  const cluster: MigratedCluster = { view: api.registry.view(), client, store, nodeName: 'a', isConfirmed: false }
+  const cluster: MigratedCluster = {
+    view: api.registry.view(),
+    client,
+    store,
+    nodeName: 'a',
+    directory: dataDirectoryAt('/nonexistent'),
+    isConfirmed: false,
+  }
   const specs = async (): Promise<Record<string, SiteSpec | undefined>> =>
     Object.fromEntries((await client.resource(sites).list()).items.map(({ metadata, spec }) => [metadata!.name, spec]))
 

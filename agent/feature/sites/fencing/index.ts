@@ -1,4 +1,3 @@
-export { externalVolumesOf } from './external/volumes.ts'
 export { hasFailedDisk, hearsGuardOf } from './grants/contacts.ts'
 export { GuardFiles } from './guard/files.ts'
 export { guardReasons, hasOnlyPromotedMirrors, isPinned } from './guarded-pods.ts'

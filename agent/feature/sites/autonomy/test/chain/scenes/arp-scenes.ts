@@ -55,6 +55,8 @@ const scenes: Record<string, Scene> = {
       await shop.wait(10)
       primary.setCable(false)
       await shop.until(12, () => standby.siteLogs!.own!.records.get(fencePrefix + primary.name))
+      // A working guard would kill the stalled agent.
+      standby.guard.hang()
       standby.setStalled(true)
       primary.setCable(true)
       await shop.wait(35)
