@@ -62,13 +62,13 @@ export async function start({
         const { items } = await client
           .resource(nodes)
           .list({ fieldSelector: `metadata.name=${nodeName}`, resourceVersion: '0' })
-        const project = namespace ? new StoredProject(client, namespace, 0, signal) : undefined
+        const project = new StoredProject(client, namespace, 0, signal)
         return {
           architecture: items[0]?.status?.nodeInfo?.architecture,
           name: nodeName,
           hasDockerSettings: true,
-          ingress: project && (await routeFacts(project, nodeCidr)),
-          exposures: await project?.exposures(),
+          ingress: await routeFacts(project, nodeCidr),
+          exposures: await project.exposures(),
           address: items[0]?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address,
         }
       }),

@@ -10,6 +10,6 @@ const withoutLinks = (path: string): string =>
 /** What the plan exposes and the running project does not. `isRemote`: the project's directory is on another machine. */
 export function newExposures(plan: Plan, node: TargetNode, isRemote: boolean): string[] {
   const isOwn = (path: string) => !isRemote && `${withoutLinks(path)}/`.startsWith(`${withoutLinks(plan.directory)}/`)
-  const objects = [...plan.services.map(({ workload }) => workload), ...(plan.routes?.objects ?? [])]
-  return exposuresOf(objects, isOwn).filter((phrase) => !node.exposures?.includes(phrase))
+  const objects = [...plan.services.map(({ workload }) => workload), ...plan.routes.objects]
+  return exposuresOf(objects, isOwn).filter((phrase) => !node.exposures.includes(phrase))
 }

@@ -77,15 +77,14 @@ export const command: CommandModule<Flags> = {
       project.findings.add('note', '--print', "no node responded, so each nodeSelector has this machine's host name")
       return {
         name: hostname().toLowerCase(),
-        hasDockerSettings: true,
+        exposures: [],
         ingress: { nodeCidr: defaultRanges.IPv4.nodeCidr, isEnabled: true, services: [] },
       }
     }
     const node = isUnplaced
       ? withoutNode()
       : await askNode(flags, targetNodeCall, { namespace: objectName(project.name) }).catch(withoutNode)
-    if (node.ingress) node.ingress.isEnabled = flags.routes ?? node.ingress.isEnabled
-    else if (flags.routes) throw new CommandError(`--routes needs a later release on ${node.name}; upgrade Skein there`)
+    node.ingress.isEnabled = flags.routes ?? node.ingress.isEnabled
     const converted = convert(project, node, flags.profile)
     const { builds = [], ...plan } = converted.plan
     const findings: Finding[] = []
@@ -98,12 +97,12 @@ export const command: CommandModule<Flags> = {
     unusedWaivers(findings, flags.allow ?? []).forEach(report)
     if (flags.print) {
       if (builds.length > 0) note('--print', 'no image is built')
-      for (const { service } of plan.routes?.imagePorts ?? [])
+      for (const { service } of plan.routes.imagePorts)
         note(
           '--print',
           `the port of ${service} is a guess without its image; set it in a loadbalancer.server.port label`,
         )
-      if (plan.routes?.objects.some(({ kind }) => kind === 'Middleware'))
+      if (plan.routes.objects.some(({ kind }) => kind === 'Middleware'))
         note('--print', 'Middlewares need the CRDs of skein ingress traefik-crds')
       if (plan.services.some(({ dependencies, copyPod, accounts }) => dependencies.length > 0 || copyPod || accounts))
         process.stderr.write(
@@ -122,12 +121,9 @@ export const command: CommandModule<Flags> = {
       return printDryRun(flags, [`start or update the project ${plan.namespace}`, ...exposures], context)
     if (exposures.length > 0 && context.isInteractive && !flags.yes) await confirm(flags, 'Continue?', exposures)
     const logins = await dockerLogins(pulledImages(plan), note)
-    if (!node.hasDockerSettings)
-      for (const { registry } of logins)
-        note(`registry ${registry}`, `your Docker login is not used until you upgrade Skein on ${node.name}`)
     const request = {
       plan,
-      logins: node.hasDockerSettings ? logins : [],
+      logins,
       timeoutMs,
       isNamed: flags.projectName !== undefined,
       removesOrphans: flags.removeOrphans ?? false,

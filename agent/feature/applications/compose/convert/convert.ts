@@ -10,7 +10,6 @@ import { healthOf } from './health.ts'
 import { assertDistinct, objectName } from './names.ts'
 import { namespaceLabelsOf } from './network-labels.ts'
 import { networkPeerOf } from './network-mode.ts'
-import { isSupported, noteUnrecorded } from './node-support.ts'
 import { assertNoPortConflict } from './ports.ts'
 import { convertRoutes, replacedServices } from './routes.ts'
 import { convertService } from './service.ts'
@@ -36,10 +35,9 @@ export function convert(
   const inactive = [...all.keys()].filter((key) => !active.has(key)).map(objectName)
   const replaced = replacedServices(active, project, node)
   for (const key of replaced) active.delete(key)
-  const plan: Plan = { namespace, directory, claims: [], external: [], services: [], inactive }
-  const needs = new Map(
-    [...active].map(([key, service]) => [key, dependenciesOf(service, active, root, node, replaced)]),
-  )
+  const noRoutes = { objects: [], imagePorts: [] }
+  const plan: Plan = { namespace, directory, claims: [], external: [], services: [], inactive, routes: noRoutes }
+  const needs = new Map([...active].map(([key, service]) => [key, dependenciesOf(service, active, root, replaced)]))
   const awaited = [...needs.values()].flat().filter(({ condition }) => condition === 'service_completed_successfully')
   const links = [...active.values()].flatMap((service) => service.get('links').texts()).map((link) => link.split(':'))
   for (const key of startOrder(needs)) {
@@ -59,7 +57,6 @@ export function convert(
   for (const key of ['name', 'version']) root.get(key).skip()
   reportUnread(root)
   checkConflicts(plan, root, project)
-  noteUnrecorded(plan, node, project)
   const withoutEmptyLists = JSON.stringify(plan, (key, value) =>
     optionalLists.has(key) && Array.isArray(value) && value.length === 0 ? undefined : value,
   )
@@ -112,13 +109,7 @@ function activeServices(all: Services, profiles: readonly string[]): Services {
   return new Map(active)
 }
 
-function dependenciesOf(
-  dependent: Setting,
-  active: Services,
-  root: Setting,
-  node: TargetNode,
-  replaced: string[],
-): Dependency[] {
+function dependenciesOf(dependent: Setting, active: Services, root: Setting, replaced: string[]): Dependency[] {
   const networkPeer = networkPeerOf(dependent, root)
   const declared = dependent.get('depends_on')
   const linked = dependent
@@ -146,11 +137,8 @@ function dependenciesOf(
     if (!target) return entry.note('this optional service is not started') ?? []
     const condition = entry.get('condition').choice(conditions) ?? 'service_started'
     const { own, imageHealth } = healthOf(target)
-    if (condition === 'service_healthy' && !own) {
-      if (imageHealth) isSupported(entry.get('condition'), node, `only the start of ${service} is awaited`)
-      else
-        entry.get('condition').unsupported(`the health check of ${service} is disabled, so only its start is awaited`)
-    }
+    if (condition === 'service_healthy' && !own && !imageHealth)
+      entry.get('condition').unsupported(`the health check of ${service} is disabled, so only its start is awaited`)
     return [{ service, condition, isRequired, restarts: entry.get('restart').flag() || sharesNetwork }]
   })
 }
@@ -182,6 +170,6 @@ export function manifestsOf({ namespace, claims, services, networkMembers, route
     },
     ...claims,
     ...services.flatMap(({ objects, workload }) => [...objects, workload]),
-    ...(routes?.objects ?? []),
+    ...routes.objects,
   ]
 }

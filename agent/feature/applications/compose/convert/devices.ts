@@ -1,7 +1,6 @@
 import { deviceVolumePrefix } from '../../../../worker/container-config/host-devices.ts'
 import type { ServiceContext } from './context.ts'
 import { shortHash } from './names.ts'
-import { isSupported } from './node-support.ts'
 import type { Setting } from './setting.ts'
 import type { podVolumes } from './volumes.ts'
 
@@ -21,7 +20,7 @@ function deviceOf(item: Setting): { source: string; target?: string; access?: st
   return second && permissions.test(second) ? { source, access: second } : { source, target: second, access: third }
 }
 
-export function devicesOf({ service, node }: ServiceContext): ReturnType<typeof podVolumes> {
+export function devicesOf({ service }: ServiceContext): ReturnType<typeof podVolumes> {
   const result: ReturnType<typeof podVolumes> = { volumes: [], volumeMounts: [] }
   for (const item of service.get('devices').items()) {
     const { source, target, access = 'rwm' } = deviceOf(item)
@@ -34,7 +33,6 @@ export function devicesOf({ service, node }: ServiceContext): ReturnType<typeof 
     }
     if (!mountPath.startsWith('/')) item.fail(`the path in the container must be absolute, not "${mountPath}"`)
     if (!permissions.test(access)) item.fail(`expected permissions such as rwm, not "${access}"`)
-    if (!isSupported(item, node, 'the device is missing')) continue
     const name = deviceVolumePrefix + shortHash(mountPath)
     if (result.volumes.some((other) => other.name === name)) {
       item.note(`an earlier entry already provides ${mountPath}`)

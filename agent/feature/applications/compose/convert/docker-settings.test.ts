@@ -73,26 +73,3 @@ test.each([
 ])('refuses %j', (lines, message) => {
   expect(() => converted(services(lines))).toThrow(message)
 })
-
-test('an older node is never sent a setting that it would ignore', () => {
-  const keys =
-    'user: nobody, devices: [/dev/a], sysctls: [kernel.shmmax=1], stop_signal: SIGINT, network_mode: "service:db"'
-  const file = services({ db: '', web: `${keys}, depends_on: { db: { condition: service_healthy } }` })
-  const { found, plan } = converted(file, {}, {}, false)
-  expect(found.map((line) => line.replace('services.web.', '')).sort()).toEqual([
-    'note stop_signal',
-    'unsupported depends_on.db.condition',
-    'unsupported devices[0]',
-    'unsupported network_mode',
-    'unsupported sysctls.kernel.shmmax',
-    'unsupported user',
-  ])
-  expect(JSON.stringify(plan)).not.toMatch(/uses-network|stop-signal|hostPath|accounts/)
-})
-
-test('notes name the bind mounts and shared networks that an older node does not record', () => {
-  const keys = 'volumes: ["./data:/data", "./pages:/pages:ro"], networks: [front, default]'
-  const file = `${services({ db: keys, web: keys })}\nnetworks: { front: { name: front } }`
-  expect(converted(file, {}, {}, false).found).toEqual(['note bind mount /srv/shop/data', 'note network front'])
-  expect(converted(file).found).toEqual([])
-})

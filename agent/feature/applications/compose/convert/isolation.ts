@@ -7,7 +7,6 @@ import type {
 import { sysctlRejection, sysctlVolume } from '../../../../worker/pod/admission/sysctls.ts'
 import type { Accounts } from '../model/plan.ts'
 import type { ServiceContext } from './context.ts'
-import { isSupported } from './node-support.ts'
 import type { Setting } from './setting.ts'
 
 /** Undefined for a name, which the node looks up in the image. */
@@ -17,17 +16,14 @@ function idOf(name: string | undefined): number | undefined {
 }
 
 /** The names in `user` and `group_add`. */
-export function accountsOf({ service, node }: ServiceContext): Accounts | undefined {
-  const nameIn = (setting: Setting, text: string | undefined, consequence: string) =>
-    text && idOf(text) === undefined && isSupported(setting, node, consequence) ? text : undefined
+export function accountsOf({ service }: ServiceContext): Accounts | undefined {
+  const nameIn = (text: string): string | undefined => (text && idOf(text) === undefined ? text : undefined)
   const setting = service.get('user')
-  const [user, group] = (setting.text() ?? '')
-    .split(':')
-    .map((text) => nameIn(setting, text, "the service runs with the image's user or group, which can be root"))
+  const [user, group] = (setting.text() ?? '').split(':').map(nameIn)
   const supplementalGroups = service
     .get('group_add')
     .items()
-    .flatMap((item) => nameIn(item, item.required(), 'the service lacks this group') ?? [])
+    .flatMap((item) => nameIn(item.required()) ?? [])
   return user || group || supplementalGroups.length > 0 ? { user, group, supplementalGroups } : undefined
 }
 
@@ -63,7 +59,7 @@ export function securityOf(service: Setting, accounts: Accounts | undefined): Se
 }
 
 /** `isNetworkShared`: the network namespace is that of the host or of another service. */
-export function sandboxOf({ service, node }: ServiceContext, isNetworkShared: boolean): Partial<PodSpec> {
+export function sandboxOf({ service }: ServiceContext, isNetworkShared: boolean): Partial<PodSpec> {
   const [hostPID, hostIPC] = [service.get('pid'), service.get('ipc')].map((setting) => {
     if (['private', 'shareable', undefined].includes(setting.text())) return undefined
     return setting.text() === 'host' || setting.unsupported('only the value host is supported')
@@ -75,8 +71,7 @@ export function sandboxOf({ service, node }: ServiceContext, isNetworkShared: bo
     .flatMap(([name, value]) => {
       if (sysctlRejection(name, shared, ['*']))
         return value.unsupported("it is not set, because it does not belong to the service's own namespaces") ?? []
-      const isAllowed = !sysctlRejection(name, shared, []) || isSupported(value, node, 'the sysctl is not set')
-      return isAllowed ? [{ name, value: value.required() }] : []
+      return [{ name, value: value.required() }]
     })
   const supplementalGroups = service
     .get('group_add')

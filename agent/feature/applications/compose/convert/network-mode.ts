@@ -4,7 +4,6 @@ import { sharesNetworkLabel, usesNetworkAnnotation } from '../../../../worker/co
 import { Mapping, type Tree } from '../file/tree.ts'
 import type { ServiceContext } from './context.ts'
 import { objectName } from './names.ts'
-import { isSupported } from './node-support.ts'
 import type { Setting } from './setting.ts'
 
 /** Does not mark the key as read, because the service may be inactive. */
@@ -32,7 +31,7 @@ export function ownerOf(service: Setting, root: Setting): { key: string; mode: s
 }
 
 /** The mode of the service's own pod. A pod that uses another's network has the mode `none`. */
-export function networkModeOf({ service, root, node }: ServiceContext): 'bridge' | 'host' | 'none' {
+export function networkModeOf({ service, root }: ServiceContext): 'bridge' | 'host' | 'none' {
   const setting = service.get('network_mode')
   const mode = setting.text() ?? 'bridge'
   if (mode === 'bridge' || mode === 'default') return 'bridge'
@@ -42,16 +41,16 @@ export function networkModeOf({ service, root, node }: ServiceContext): 'bridge'
   if (owner === undefined)
     setting.unsupported('only a service of this project can share its network, so this one gets no network')
   else if (owner.mode === 'host') return 'host'
-  else if (isSupported(setting, node, 'the service gets no network') && service.get('ports').items().length > 0)
+  else if (service.get('ports').items().length > 0)
     service.get('ports').fail(`the service uses the network of ${owner.key}; publish the ports there`)
   return 'none'
 }
 
 /** What tells the node that a pod offers its network or uses another's. `active` are the services that start. */
-export function networkSharingOf({ service, root, node, name }: ServiceContext, active: Setting[]): ObjectMeta {
+export function networkSharingOf({ service, root, name }: ServiceContext, active: Setting[]): ObjectMeta {
   const sharedBy = (user: Setting) => {
     const owner = ownerOf(user, root)
-    return owner && owner.mode !== 'host' && node.hasDockerSettings ? objectName(owner.key) : undefined
+    return owner && owner.mode !== 'host' ? objectName(owner.key) : undefined
   }
   const used = sharedBy(service)
   if (used !== undefined) return { annotations: { [usesNetworkAnnotation]: used } }

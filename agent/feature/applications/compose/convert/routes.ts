@@ -29,7 +29,7 @@ const publishedPorts = ({ tree, place }: Setting) => portsOf(new Setting(tree, p
 
 /** The keys of the Traefik services that read Docker's labels. The ingress proxy takes their place. */
 export function replacedServices(active: Map<string, Setting>, { host }: Project, node: TargetNode): string[] {
-  if (!node.ingress?.isEnabled) return []
+  if (!node.ingress.isEnabled) return []
   const replaced = [...active].filter(([, service]) => {
     const tree = treeOf(service)
     if (!runsTraefik(tree)) return false
@@ -75,13 +75,13 @@ function containerOf(key: string, service: Setting, traefik: Traefik, isTraefik:
   return { key, names, labels, isTraefik, place: `${service.place}.${ofDeploy.length > 0 ? 'deploy.' : ''}labels` }
 }
 
-/** `starting` and `replaced` are keys of services. Undefined for a node that cannot create routes. */
+/** `starting` and `replaced` are keys of services. */
 export function convertRoutes(
   project: Project,
   node: TargetNode,
   root: Setting,
   { starting, replaced }: { starting: string[]; replaced: string[] },
-): Routes | undefined {
+): Routes {
   const { ingress } = node
   const all = new Map(root.get('services').entries())
   const traefik = traefikIn(
@@ -90,16 +90,14 @@ export function convertRoutes(
   )
   // A service of an inactive profile keeps its routes for as long as it runs.
   const containers = [...all]
-    .filter(([key]) => [...starting, ...replaced].includes(key) || ingress?.services.includes(objectName(key)))
+    .filter(([key]) => [...starting, ...replaced].includes(key) || ingress.services.includes(objectName(key)))
     .map(([key, service]) => containerOf(key, service, traefik, replaced.includes(key)))
   const report = ({ place }: Container, message: string) => project.findings.add('note', place, message)
   const routed = containers.filter(({ labels }) => labels.routers.size > 0)
-  if (!ingress?.isEnabled) {
-    const remedy = ingress
-      ? 'add --routes to serve them on ports 80 and 443 of all nodes'
-      : `upgrade Skein on ${node.name}`
+  if (!ingress.isEnabled) {
+    const remedy = 'add --routes to serve them on ports 80 and 443 of all nodes'
     for (const container of routed) report(container, `Traefik's labels create no routes in this project; ${remedy}`)
-    return ingress && { isEnabled: ingress.isEnabled, objects: [], imagePorts: [] }
+    return { isEnabled: ingress.isEnabled, objects: [], imagePorts: [] }
   }
   const ownerKey = (key: string) => (starting.includes(key) && ownerOf(all.get(key)!, root)?.key) || key
   const assertReachable = (key: string) => {

@@ -82,13 +82,12 @@ export function convertService(
   }
 }
 
-function stopSignalOf({ service, node }: ServiceContext): Record<string, string> | undefined {
+function stopSignalOf({ service }: ServiceContext): Record<string, string> | undefined {
   const setting = service.get('stop_signal')
   const signal = setting.text()
   if (signal === undefined) return undefined
   if (criSignal(signal) === undefined) setting.fail(`expected a signal such as SIGINT, not "${signal}"`)
-  if (node.hasDockerSettings) return { [stopSignalAnnotation]: signal }
-  return setting.note(`the container gets its image's stop signal until you upgrade Skein on ${node.name}`)
+  return { [stopSignalAnnotation]: signal }
 }
 
 /** Docker's labels hold arbitrary text, so they become annotations. */

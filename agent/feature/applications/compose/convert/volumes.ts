@@ -109,12 +109,9 @@ function namedVolume(key: string, item: Setting, context: ServiceContext): Volum
   const name = objectName(identity.name)
   const isNamed = definition.get('name').isSet
   if (identity.isExternal) {
-    reportOlderNode(definition, name, context)
     context.plan.external.push({ kind: 'PersistentVolumeClaim', name })
     return { persistentVolumeClaim: { claimName: name } }
   }
-  if (!context.node.hasDockerSettings)
-    definition.get('name').note(`other projects cannot share it until you upgrade Skein on ${context.node.name}`)
   const advice = 'the volume becomes an ordinary PVC; for other storage, create a PVC and set external: true'
   if ((definition.get('driver').text() ?? 'local') !== 'local') definition.get('driver').unsupported(advice)
   const options = definition.get('driver_opts')
@@ -126,16 +123,7 @@ function namedVolume(key: string, item: Setting, context: ServiceContext): Volum
     return { hostPath: { path, type: 'Directory' } }
   }
   options.unsupported(advice)
-  if (isNamed) reportOlderNode(definition, name, context)
   return claim(name, context, isNamed ? { [dockerNameAnnotation]: identity.name } : undefined)
-}
-
-/** The node decides which volumes are shared. An older node would give this project an empty one. */
-function reportOlderNode(definition: Setting, name: string, { node, plan, project }: ServiceContext): void {
-  const other = node.volumes?.find(({ dockerName }) => dockerName === name)
-  if (!other || node.volumes!.some((own) => own.project === plan.namespace && own.name === name)) return
-  const message = `upgrade Skein on ${node.name} to share this volume with the project ${other.project}, or else its files are separate`
-  project.findings.add('unsupported', definition.place, message)
 }
 
 export function anonymousVolume(mountPath: string, context: Pick<ServiceContext, 'name' | 'plan'>): VolumeSource {

@@ -98,8 +98,7 @@ export interface Plan {
   services: ServicePlan[]
   /** Services of inactive profiles, which are left as they are. */
   inactive: string[]
-  /** Absent if the command or the node is of a release without routes. */
-  routes?: Routes
+  routes: Routes
   /** The command carries them out, and does not send them. */
   builds?: Build[]
 }
@@ -108,14 +107,12 @@ export interface TargetNode {
   name: string
   /** Such as `amd64`. */
   architecture?: string
-  /** Only from a node that cannot share volumes: its projects' PVCs. `dockerName` is converted by `objectName`. */
-  volumes?: { project: string; name: string; dockerName: string }[]
   /** Where pods reach the host. */
   address?: string
-  /** False for release 0.3.0, which lacks user names, image health checks, devices, stop signals and shared networks. */
+  /** The command of release 0.6.0 refuses many settings without it. */
   hasDockerSettings?: boolean
-  /** What the stored project already exposes; see `exposuresOf`. Absent in earlier releases. */
-  exposures?: string[]
-  /** Absent for a release without routes. `services` are those of the project that the cluster has. */
-  ingress?: { nodeCidr: string; isEnabled?: boolean; services: string[] }
+  /** What the stored project already exposes; see `exposuresOf`. */
+  exposures: string[]
+  /** `services` are those of the project that the cluster has. */
+  ingress: { nodeCidr: string; isEnabled?: boolean; services: string[] }
 }

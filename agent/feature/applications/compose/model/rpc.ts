@@ -36,18 +36,16 @@ const plan: Field<Plan> = field.object({
   external: field.array(field.object({ kind: field.string, name: field.string, key: field.optional(field.string) })),
   services: field.array(object<Plan['services'][number]>()),
   inactive: field.array(field.string),
-  routes: field.optional(
-    field.object({
-      isEnabled: field.optional(field.boolean),
-      objects: field.array(object<Routes['objects'][number]>()),
-      imagePorts: field.array(
-        field.object({ name: field.string, service: field.string, ports: field.array(field.number) }),
-      ),
-    }),
-  ),
+  routes: field.object({
+    isEnabled: field.optional(field.boolean),
+    objects: field.array(object<Routes['objects'][number]>()),
+    imagePorts: field.array(
+      field.object({ name: field.string, service: field.string, ports: field.array(field.number) }),
+    ),
+  }),
 })
 
-export const targetNodeCall = adminCall('compose-node', { namespace: optionalText })
+export const targetNodeCall = adminCall('compose-node', { namespace: field.string })
   .reads()
   .logs('namespace')
   .returns<TargetNode>()

@@ -18,10 +18,7 @@ export async function recordNetworkMembers(project: StoredProject, plan?: Plan, 
     if (await project.find({ kind: 'Service', metadata: { name: member.service } })) members.push(member)
   }
   const text = members.length > 0 ? JSON.stringify(members) : undefined
-  // The command of release 0.3.0 sends no members.
-  const isUnlisted =
-    !plan?.networkMembers && plan?.services.some(({ objects }) => objects.some(({ kind }) => kind === 'NetworkPolicy'))
-  const labels = isUnlisted ? {} : namespaceLabelsOf(members)
+  const labels = namespaceLabelsOf(members)
   const before = Object.keys(namespace.metadata!.labels ?? {}).filter(isNetworksLabel)
   const hasLabels = Bun.deepEquals(new Set(before), new Set(Object.keys(labels)))
   if (hasLabels && text === namespace.metadata!.annotations?.[networksAnnotation]) return

@@ -24,8 +24,8 @@ export async function assertNoTenant(project: StoredProject): Promise<void> {
 export async function* preflight(project: StoredProject, plan: Plan, nodeName: string): AsyncGenerator<Progress> {
   const { namespace } = plan
   const objects = plan.services.flatMap((service) => [...service.objects, service.workload])
-  objects.push(...(plan.routes?.objects ?? []))
-  const hasRoutes = plan.routes?.isEnabled
+  objects.push(...plan.routes.objects)
+  const hasRoutes = plan.routes.isEnabled
   for (const object of objects) {
     const stored = await project.find(object)
     if (stored && stored.metadata!.labels?.[projectLabel] !== namespace)

@@ -33,16 +33,8 @@ export async function routeFacts(project: StoredProject, nodeCidr: string): Prom
 }
 
 /** Refuses a plan whose routes would bypass others, and installs the CRD of Middlewares if the plan needs it. */
-export async function* prepareRoutes(
-  project: StoredProject,
-  { routes }: Plan,
-  before: KubernetesObject[],
-): AsyncGenerator<Progress> {
-  if (!routes && before.some(isRoute))
-    throw new AdminRefusal(
-      `the project ${project.namespace} has routes, which this skein command cannot update; upgrade it`,
-    )
-  if (!routes?.objects.length) return
+export async function* prepareRoutes(project: StoredProject, { routes }: Plan): AsyncGenerator<Progress> {
+  if (routes.objects.length === 0) return
   const hosts = new Set(routes.objects.flatMap(claimedHosts))
   for (const ingress of (await project.client.resource(ingresses).list({ resourceVersion: '0' })).items) {
     const { namespace, name } = ingress.metadata!
@@ -72,10 +64,10 @@ export async function* useImagePorts(
   { routes, services }: Plan,
   inspect: InspectImage,
 ): AsyncGenerator<Progress> {
-  for (const { name, service, ports } of routes?.imagePorts ?? []) {
+  for (const { name, service, ports } of routes.imagePorts) {
     const planned = services.find((one) => one.name === service)
     const image = planned ? planned.workload.spec!.template.spec!.containers[0]!.image : undefined
-    const own = routes!.objects.filter(({ kind, metadata }) => metadata!.name === name && kind !== 'Ingress')
+    const own = routes.objects.filter(({ kind, metadata }) => metadata!.name === name && kind !== 'Ingress')
     const [backend, policy] = own as [Service, NetworkPolicy]
     const exposed = image
       ? [...ports, ...((await inspect(image))?.ports ?? [])]
@@ -85,7 +77,7 @@ export async function* useImagePorts(
       policy.spec!.ingress![0]!.ports![0]!.port = Math.min(...exposed)
       continue
     }
-    routes!.objects = routes!.objects.filter((object) => !own.includes(object))
+    routes.objects = routes.objects.filter((object) => !own.includes(object))
     yield {
       subject: service,
       message:
@@ -103,7 +95,7 @@ export async function* applyRoutes(
   { routes, services }: Plan,
   before: KubernetesObject[],
 ): AsyncGenerator<Progress, Map<string, KubernetesObject[]>> {
-  const objects = routes?.objects ?? []
+  const objects = routes.objects
   const [stored, wanted] = [new Set(before.map(keyOf)), new Set(objects.map(keyOf))]
   const waiting = new Map<string, KubernetesObject[]>()
   for (const object of objects) {

@@ -44,7 +44,7 @@ async function run(
   const ingress = (await routeFacts(new StoredProject(api.client, 'default', 0, signal), '10.44.0.0/16'))!
   ingress.isEnabled = routes ?? ingress.isEnabled
   const file = web(`scale: 0, ${keys}`, `${rest}\nname: default`)
-  const plan = { ...converted(file, {}, {}, true, ingress).plan, directory }
+  const plan = { ...converted(file, {}, {}, ingress).plan, directory }
   const request = { plan, timeoutMs, isNamed, removesOrphans: false, recreates: false, waitsForHealth: false }
   const local = {
     name: node,

@@ -38,7 +38,7 @@ export async function* up(
   if (former.isRemoved) yield* adopt(project, plan, former.node!, node.name)
   if (!request.isNamed) await assertNoTenant(project)
   const shared = yield* useSharedVolumes(project, plan, node.name)
-  yield* prepareRoutes(project, plan, before)
+  yield* prepareRoutes(project, plan)
   yield* preflight(project, plan, node.name)
   yield* storeLogins(project, request.logins)
   await releaseExternalClaims(project, plan)

@@ -7,7 +7,6 @@ export function converted(
   compose: string,
   others: Record<string, string> = {},
   environment: Record<string, string> = {},
-  hasDockerSettings = true,
   ingress: TargetNode['ingress'] = { nodeCidr: '10.44.0.0/16', isEnabled: true, services: [] },
 ) {
   const files = new Map(
@@ -23,7 +22,7 @@ export function converted(
   const { plan, findings } = convert(loadProject({ paths: [] }, host), {
     name: 'node-1',
     address: '10.44.0.1',
-    hasDockerSettings,
+    exposures: [],
     ingress,
   })
   const service = plan.services.at(-1)!
