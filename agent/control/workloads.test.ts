@@ -176,7 +176,7 @@ test('a DaemonSet has one pod on every node it belongs on, and rolls', async () 
     .filter(({ metadata }) => !metadata?.deletionTimestamp)
     .map(({ metadata }) => metadata?.labels?.['controller-revision-hash'])
   expect(new Set(hashes)).toEqual(new Set([newest?.metadata?.labels?.['controller-revision-hash']]))
-  // Where a leader of an earlier release looks: it would replace all pods if it found another.
+  // Where a leader of release 0.6.0 looks: it would replace all pods if it found another.
   expect(new Set(hashes)).toEqual(new Set([newest?.metadata?.labels?.['controller.kubernetes.io/hash']]))
   const sorted =
     '{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"image":"b",'

@@ -62,7 +62,7 @@ async function refusalsOf({ path }: OlderObject): Promise<string[]> {
   return [...refusals, ...(await removeObject(line.ask, path))]
 }
 
-test('objects that release 0.1 took, and kube-apiserver refuses, are read, written, scaled and deleted', async () => {
+test('objects that an earlier release took, and kube-apiserver refuses, are read, written, scaled and deleted', async () => {
   for (const older of new Random(seed).sample(await readOlderObjects(), count)) {
     await store(older)
     const refused = await refusalsOf(older)

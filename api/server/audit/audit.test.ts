@@ -47,7 +47,7 @@ test.each([
   ])
 })
 
-test('a policy that makes no sense, written through an older node, leaves the default in force and is said', async () => {
+test('a policy that makes no sense, stored by an earlier release, leaves the default in force and is said', async () => {
   const key = objectKey(configmaps, 'kube-system', 'audit-policy')
   const metadata = { name: 'audit-policy', namespace: 'kube-system', uid: 'old' }
   const map = { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { 'policy.yaml': 'rules: none' } }

@@ -176,7 +176,7 @@ test('services and claims count when they are made and when they grow', async ()
   expect(await usedIn('others')).toEqual({ [gold]: '1Gi', 'requests.storage': '3Gi', 'services.nodeports': '0' })
 })
 
-test('what a node of an older release made is counted soon after', async () => {
+test('what admission has not charged is counted soon after', async () => {
   await limited('upgrade', { hard: { secrets: '1' } })
   const older = await startLocalApi({ store: nodes[0]!.store, clock: systemClock, log: silentLogger, peer: 'older' })
   const make = (name: string) => older.client('alice').resource(secrets, 'upgrade').create({ metadata: { name } })
