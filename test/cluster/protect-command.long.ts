@@ -95,7 +95,7 @@ test('skein protect converts a running application, which is backed up and fails
     // A graceful stop would give the only vote to the shop.
     await office.end('SIGKILL')
     await office.start(['--snapshots', destination])
-    await shop.until('a snapshot is taken', async () => Boolean(await office.ask('snapshot', 'take')))
+    await shop.until('a backup is taken', async () => Boolean(await office.ask('backup', 'take')))
     await shop.until('the volume is backed up', async () =>
       (await office.kubectl(['get', 'pv', '-o', 'json'])).includes('skein.local/last-backup'),
     )

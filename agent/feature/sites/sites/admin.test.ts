@@ -42,7 +42,7 @@ test('a lost site is not renamed, because its branch still uses the old name', a
 })
 
 test('sites are listed without the CRD, and choosing a home site installs it', async () => {
-  await using lab = await siteLab({ voters: ['a', 'b', 'c'], allowsCrds: false })
+  await using lab = await siteLab({ voters: ['a', 'b', 'c'], installsCrd: false })
   await lab.until(async () => (await readSites(lab.client, [])).summaries.length === 2)
   await setHome(lab.client, 'site-c')
   await lab.untilSites('site-a:a,b site-c*:c,d')

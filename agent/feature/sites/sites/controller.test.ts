@@ -1,5 +1,5 @@
 import { expect, test } from 'bun:test'
-import { autonomyLabel, bindingLabels, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
+import { bindingLabels, siteLabel, zoneLabel } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { deleteObject } from '../../../../api/resource/write/delete.ts'
 import {
@@ -51,14 +51,11 @@ test("labels, Sites and the home site follow --site, and a user's zone and value
   expect(String(lab.store.revision)).toBe(touched.metadata!.resourceVersion!)
 }, 30_000)
 
-test('an upgraded cluster gets labels at once, the CRD with its first autonomous namespace, and no home site', async () => {
-  await using lab = await siteLab({ voters: ['a', 'b', 'c'], allowsCrds: false })
-  await lab.until(() => lab.membership.siteOf('d').site === 'site-c')
-  const crds = lab.client.resource(customresourcedefinitions)
-  expect((await crds.list()).items).toEqual([])
-  await lab.client.resource(namespaces).create({ metadata: { name: 'shop', labels: { [autonomyLabel]: 'site' } } })
+test('a cluster with voters in several sites gets no home site, and a deleted CRD returns', async () => {
+  await using lab = await siteLab({ voters: ['a', 'b', 'c'] })
   await lab.untilSites('site-a:a,b site-c:c,d')
 
+  const crds = lab.client.resource(customresourcedefinitions)
   const { metadata } = await crds.get('sites.skein.local')
   await crds.delete('sites.skein.local')
   await lab.until(async () => (await crds.list()).items.some((crd) => crd.metadata!.uid !== metadata!.uid))

@@ -16,11 +16,11 @@ import { siteLab } from './test/site-lab.ts'
 const { siteReferences } = await nodeState()
 const night = 'daily 02:00-04:00 UTC'
 
-async function labWith(windows: string, allowsCrds = true) {
-  const lab = await siteLab({ allowsCrds })
+async function labWith(windows: string, installsCrd = true) {
+  const lab = await siteLab({ installsCrd })
   const { client } = lab
   await lab.until(async () => (await readSites(client, [])).summaries.flatMap(({ nodes }) => nodes).length === 4)
-  if (allowsCrds) await lab.untilSites('site-a*:a,b site-c:c,d')
+  if (installsCrd) await lab.untilSites('site-a*:a,b site-c:c,d')
   await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
   const maps = client.resource(configmaps, 'kube-system')
   await maps.create({ metadata: { name: 'skein-upgrade' }, data: { windows } })

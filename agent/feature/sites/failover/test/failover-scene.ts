@@ -138,7 +138,6 @@ export class FailoverScene {
       random: Math.random,
       events: { record() {} },
       heard: () => new Map(),
-      readyForCustomObjects: async () => undefined,
     }
     const controllers = branchNodeControllers(context, scope).map((definition) => new Controller(context, definition))
     this.#running.push(informers, ...controllers)

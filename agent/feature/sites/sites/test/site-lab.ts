@@ -13,7 +13,7 @@ import { SiteController } from '../controller.ts'
 import { siteCrds } from '../state.ts'
 
 /** The real API and controllers in memory. The nodes a and b share one network, and c and d another. */
-export async function siteLab({ voters = ['a'], allowsCrds = true, joinedMs = [0, 1, 2, 3] } = {}) {
+export async function siteLab({ voters = ['a'], installsCrd = true, joinedMs = [0, 1, 2, 3] } = {}) {
   const store = new MemoryStore({ clock })
   const api = await startLocalApi({ store, clock, log, peer: 'a' })
   const client = api.client('alice')
@@ -32,8 +32,8 @@ export async function siteLab({ voters = ['a'], allowsCrds = true, joinedMs = [0
     await announce(name)
     await addNodes(client, [fakeNode(name)])
   }
-  const features = { featureControllers: [crdInstaller([siteCrds])], allowsCustomObjects: () => allowsCrds }
-  const control = startControl({ client, term: 1, clock, log, clusterCaPem: '', ...features })
+  const featureControllers = installsCrd ? [crdInstaller([siteCrds])] : []
+  const control = startControl({ client, term: 1, clock, log, clusterCaPem: '', featureControllers })
   await control.ready()
   const onChange = (changed: () => void) => membership.onChange(changed)
   const controller = new SiteController({ client, membership, voters: () => voters, onChange, log })

@@ -36,7 +36,6 @@ export async function startLeader(world: World): Promise<() => Promise<unknown>>
     random: Math.random,
     siteLogs: world.bound?.siteLogs,
     heard: () => world.heard,
-    readyForCustomObjects: async () => undefined,
   }
   const definitions = [
     deploymentController(context),
