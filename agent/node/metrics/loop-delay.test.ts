@@ -20,10 +20,19 @@ test('a loop that was held up is seen once, and stays in the sum', async () => {
   expect(empty).toMatchObject({ p50Ms: 0, p99Ms: 0, sumMs: held.sumMs, count: held.count })
 })
 
+test('the sampling interval does not count as a delay', async () => {
+  const own = new LoopDelay()
+  const startMs = performance.now()
+  own.read()
+  await Bun.sleep(300)
+  const { count, sumMs } = own.read()
+  own.stop()
+  expect(count).toBeGreaterThan(0)
+  // This holds under any load, because each sample covers one interval and its own delay.
+  expect(sumMs + count * 45).toBeLessThan(performance.now() - startMs)
+})
+
 test('the loop is sampled only for a while after each read', async () => {
-  // Bun 1.4.5 has one histogram per process.
-  delay.read()
-  delay.stop()
   const brief = new LoopDelay(1)
   await Bun.sleep(200)
   expect(brief.read().count).toBe(0)

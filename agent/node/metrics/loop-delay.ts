@@ -1,4 +1,4 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { createHistogram } from 'node:perf_hooks'
 import type { MetricSample } from '../../../api/server/metrics.ts'
 import { type Summary, summary } from '../../framework/metrics.ts'
 
@@ -9,13 +9,16 @@ const defaultLingerMs = 5 * 60_000 + 30_000
 
 /**
  * Measures how long this process's event loop is blocked. Sampling wakes the process 20 times a second, so it starts with
- * the first read and stops when reads have stopped.
+ * the first read and stops when reads have stopped. `monitorEventLoopDelay` would add the interval to each sample, and
+ * miss a delay that begins just after a read.
  */
 export class LoopDelay {
-  readonly #histogram = monitorEventLoopDelay({ resolution: resolutionMs })
+  /** In nanoseconds. */
+  readonly #histogram = createHistogram()
   #sumMs = 0
   #count = 0
 
+  #sampleTimer: ReturnType<typeof setTimeout> | undefined
   #stopTimer: ReturnType<typeof setTimeout> | undefined
 
   constructor(private readonly lingerMs = defaultLingerMs) {}
@@ -28,7 +31,7 @@ export class LoopDelay {
     if (count > 0) this.#sumMs += (count * mean) / 1e6
     this.#count += count
     this.#histogram.reset()
-    this.#histogram.enable()
+    if (this.#sampleTimer === undefined) this.#sample()
     clearTimeout(this.#stopTimer)
     this.#stopTimer = setTimeout(() => this.stop(), this.lingerMs).unref()
     return { p50Ms, p99Ms, longestMs, sumMs: this.#sumMs, count: this.#count }
@@ -36,7 +39,17 @@ export class LoopDelay {
 
   stop(): void {
     clearTimeout(this.#stopTimer)
-    this.#histogram.disable()
+    clearTimeout(this.#sampleTimer)
+    this.#sampleTimer = undefined
+  }
+
+  #sample(): void {
+    const dueMs = performance.now() + resolutionMs
+    this.#sampleTimer = setTimeout(() => {
+      // The histogram takes only positive integers.
+      this.#histogram.record(Math.max(1, Math.round((performance.now() - dueMs) * 1e6)))
+      this.#sample()
+    }, resolutionMs).unref()
   }
 }
 
