@@ -34,7 +34,6 @@ import { type Downloads, minCountedBytes } from './response/downloads.ts'
 import { prettyResponse } from './response/pretty.ts'
 import { errorResponse, objectResponse, textResponse } from './response/respond.ts'
 import { revocableResponse } from './response/revocable.ts'
-import type { PendingHeaders } from './tls/early-headers.ts'
 import { componentStatuses } from './verb/component-status.ts'
 import { computedVerb } from './verb/computed.ts'
 import { getVerb, listVerb, watchVerb } from './verb/read.ts'
@@ -58,7 +57,6 @@ export interface HandlerOptions extends ServerContext {
   version: VersionInfo
   documents: DocumentHandler
   aggregation: Aggregation
-  awaitedHeads: PendingHeaders
   /** Absent: no audit log is written. */
   audit?: Audit
   site?: SiteHints
@@ -238,23 +236,15 @@ export class Handler {
       if (remote) {
         const response = await remoteVerb(this.serving.aggregation, call, remote, stays ? leave : () => {})
         isHandedOver = stays && response.ok
-        if (stays && call.via === 'http1') this.#announce(call, response)
         return response
       }
       if (!info.isResource) return await this.#answerPath(call)
       const response = await this.#answerResource(call, leave)
       isHandedOver = stays && response.ok
-      if (stays && call.via === 'http1') this.#announce(call, response)
       return response
     } finally {
       if (!isHandedOver) leave()
     }
-  }
-
-  /** Of a HEAD Bun sends all at once. */
-  #announce({ request, info }: Call, response: Response): void {
-    info.auditContext?.mark(response)
-    if (info.method !== 'HEAD') this.serving.awaitedHeads.announce(response, request.signal)
   }
 
   async #answerPath(call: Call): Promise<Response> {

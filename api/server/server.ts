@@ -40,9 +40,8 @@ import { WriteBatches } from './request/write-batches.ts'
 import { serveResourceMetrics } from './resource-metrics/resource-metrics.ts'
 import { Downloads } from './response/downloads.ts'
 import { type StreamSocket, streamSocketHandler } from './stream/session.ts'
-import { Backends, type BackendUsage } from './tls/backends.ts'
+import { Backends } from './tls/backends.ts'
 import { InputBackpressure } from './tls/backpressure.ts'
-import { PendingHeaders } from './tls/early-headers.ts'
 import { raiseHeaderLimit } from './tls/request-head.ts'
 import { type ServingCertificate, TlsTerminator, type TlsTerminatorOptions } from './tls/terminator.ts'
 import { upgradeConnection } from './upgrade.ts'
@@ -127,11 +126,11 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   raiseHeaderLimit()
   const deadlines = { ...defaultDeadlines, ...options.deadlines }
   const handler = new Handler(handlerOptions(options, deadlines))
-  const { awaitedHeads, aggregation, authenticator } = handler.serving
+  const { aggregation, authenticator } = handler.serving
   const apps = { http1: elysiaApp(handler, 'http1'), http2: elysiaApp(handler, 'http2') }
   const holds = new InputBackpressure()
-  const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address, usage) =>
-    serveUnix(apps[via], handler, holds, path, { certificate, via, address, usage })
+  const makeServer: ConstructorParameters<typeof Backends>[2] = (path, certificate, via, address) =>
+    serveUnix(apps[via], handler, holds, path, { certificate, via, address })
   const backends = new Backends(options.socketDirectory, maxBackends, makeServer)
   const monitoring = new ApiMonitoring(handler.serving, { ...options, deadlines })
   let fronts: TlsTerminator[] = []
@@ -153,7 +152,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     return backends.acquire(...caller)
   }
   const isOfOthers: TlsTerminatorOptions['isOfOthers'] = (info) => aggregation.apis.find(info) !== undefined
-  const handing = { backendFor, upgrade, isOfOthers, holds, awaitedHeads, revocations: authenticator.revocations }
+  const handing = { backendFor, upgrade, isOfOthers, holds, revocations: authenticator.revocations }
   const listen: ApiServer['listen'] = ({ host, port }) => {
     const front = listenOn({ host, port, serving, clientAuthorities, ...handing, maxConnections, deadlines, log })
     fronts.push(front)
@@ -299,7 +298,6 @@ function handlerOptions(options: ApiServerOptions, deadlines: Deadlines): Handle
     uploads: new Uploads(deadlines.bodyMs),
     healthChecks: [ping, storeCheck(api), ...(options.healthChecks ?? [])],
     version,
-    awaitedHeads: new PendingHeaders(),
     documents: documentHandler(api.registry, tokens, serverAddress, version.gitVersion, aggregation.documents),
   }
 }
@@ -321,7 +319,6 @@ interface Caller {
   certificate: ClientCertificate | undefined
   via: HttpVersion
   address: string
-  usage: Readonly<BackendUsage>
 }
 
 /** A property of the request, because the entries of a WeakMap would slow the garbage collector. */
@@ -344,7 +341,7 @@ function serveUnix(
   handler: Handler,
   holds: InputBackpressure,
   path: string,
-  { certificate, via, address, usage }: Caller,
+  { certificate, via, address }: Caller,
 ): Server<StreamSocket> {
   const options = {
     unix: path,
@@ -356,8 +353,7 @@ function serveUnix(
     // Of objects `Uploads` knows the bound; to a pod's proxy goes as much as is sent.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     async fetch(request: SentRequest, server: Server<StreamSocket>) {
-      // Bun 1.4.5 closes a connection if it reads a request while the previous one has no response.
-      const isBatched = request.method !== 'GET' && request.method !== 'HEAD' && !usage.hasPipelined
+      const isBatched = request.method !== 'GET' && request.method !== 'HEAD'
       // Before authentication, so that a revocation during the wait applies.
       if (isBatched) await writeBatches.join()
       const user = handler.serving.authenticator.userOf(certificate, handler.serving.clock.nowMs())

@@ -12,7 +12,6 @@ import type { ServerContext } from '../request/server-context.ts'
 import { textResponse } from '../response/respond.ts'
 import { Backends } from '../tls/backends.ts'
 import { InputBackpressure } from '../tls/backpressure.ts'
-import { PendingHeaders } from '../tls/early-headers.ts'
 import { type ServingCertificate, TlsTerminator } from '../tls/terminator.ts'
 import { kubeletResponse, podListOf } from '../verb/node-proxy.ts'
 import { type Check, healthMetricsResponse } from './health-metrics.ts'
@@ -68,7 +67,6 @@ export class KubeletPort {
       log: api.log,
       revocations: api.authenticator.revocations,
       holds: new InputBackpressure(),
-      awaitedHeads: new PendingHeaders(),
       backendFor: (certificate, via) => this.#backends.acquire(certificate, via, ''),
       isOfOthers: () => false,
       async upgrade(_head, _certificate, transport) {

@@ -11,26 +11,17 @@ type MakeServer = (
   certificate: ClientCertificate | undefined,
   via: HttpVersion,
   address: string,
-  usage: Readonly<BackendUsage>,
 ) => Server<unknown>
-
-export interface BackendUsage {
-  /** Whether the caller has ever pipelined HTTP/1.1 requests. */
-  hasPipelined: boolean
-}
 
 export interface AcquiredBackend {
   path: string
   release(): void
-  /** Call it before a pipelined request is forwarded. */
-  onPipelined(): void
 }
 
 interface Backend {
   path: string
   server: Server<unknown>
   connections: number
-  usage: BackendUsage
 }
 
 /**
@@ -60,8 +51,7 @@ export class Backends {
     else {
       // A unix socket's path holds at most 107 bytes: the name is short and random.
       const path = join(this.#directory, randomBytes(6).toString('hex'))
-      const usage = { hasPipelined: false }
-      backend = { path, server: this.#make(path, certificate, via, address, usage), connections: 0, usage }
+      backend = { path, server: this.#make(path, certificate, via, address), connections: 0 }
     }
     this.#backends.set(key, backend)
     backend.connections++
@@ -71,9 +61,6 @@ export class Backends {
       path: backend.path,
       release() {
         taken.connections--
-      },
-      onPipelined() {
-        taken.usage.hasPipelined = true
       },
     }
   }

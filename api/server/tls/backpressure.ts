@@ -10,9 +10,9 @@ interface Expected extends Pausable {
 }
 
 /**
- * Backpressure for WebSocket clients. Bun's WebSockets cannot be paused (bun 1.4.5), but their underlying connections
- * can. The HTTP server adds an id to its 101 response, and the TLS terminator removes that id and links it to the
- * connection.
+ * Backpressure for WebSocket clients. A paused WebSocket does not notice that its connection has closed (Bun 1.5.0), so
+ * the client's TCP connection is paused instead. The HTTP server adds an id to its 101 response, and the TLS terminator
+ * removes that id and links it to the connection.
  */
 export class InputBackpressure {
   readonly #expected = new Map<string, Expected>()

@@ -114,7 +114,6 @@ export class Http1Activity implements Activity {
 
   readonly #requests = new MessageScanner({
     begin: () => {
-      if (this.#open.length > 0) this.onPipelined?.()
       this.#isInHeaders = true
       this.waitedMs = 0
     },
@@ -141,9 +140,6 @@ export class Http1Activity implements Activity {
       this.waitedMs = 0
     },
   })
-
-  /** @param onPipelined Called when a request begins before the previous response has ended. */
-  constructor(private readonly onPipelined?: () => void) {}
 
   get phase(): Activity['phase'] {
     if (this.#isUpgraded || this.#open.length > 0) return 'busy'

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { connect as connectTcp } from 'node:net'
 import { connect } from 'node:tls'
 import { hostPodStreams } from '../../../test/kubectl/host-pod-streams.ts'
 import { startTestServer, type TestServer } from '../../../test/kubectl/test-server.ts'
@@ -89,10 +88,7 @@ test('a WebSocket stays open until its client has read the end of a long output'
 
 test.each([0, 1])('pipelined POSTs are answered in order, after %i earlier requests', async (earlier) => {
   const { certificatePem: ca } = t.authority
-  // Each case is a caller of its own.
-  const localAddress = `127.0.0.${2 + earlier}`
-  const tcp = connectTcp({ port: t.server.ports[0]!, host: '127.0.0.1', localAddress })
-  const socket = connect({ socket: tcp, host: '127.0.0.1', ca, ...t.adminTls })
+  const socket = connect({ port: t.server.ports[0]!, host: '127.0.0.1', ca, ...t.adminTls })
   const post = (path: string) =>
     `POST ${path} HTTP/1.1\r\nHost: api\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`
   const review = post('/apis/authentication.k8s.io/v1/selfsubjectreviews')

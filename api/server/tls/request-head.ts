@@ -16,7 +16,7 @@ export const maxHeadBytes = 64 * 1024
 /** The longest bearer token that fits, even as a WebSocket subprotocol, where base64 makes it a third longer. */
 export const maxTokenBytes = 48_000
 
-/** Bun's default of 16 KiB is too small for tokens with many groups. Bun 1.4.5 has one limit for all servers of a process. */
+/** Bun's default of 16 KiB is too small for tokens with many groups. Bun 1.5.0 has one limit for all servers of a process. */
 export function raiseHeaderLimit(): void {
   Object.assign(http, { maxHeaderSize: maxHeadBytes })
 }

@@ -15,7 +15,7 @@ import type { ClientTransport, UpgradedConnection } from '../stream/upgraded-con
 import type { Activity } from './activity.ts'
 import type { AcquiredBackend } from './backends.ts'
 import { type InputBackpressure, SharedPause } from './backpressure.ts'
-import { Http1Responses, Http2Responses, type PendingHeaders } from './early-headers.ts'
+import { Http2Responses } from './early-headers.ts'
 import { Http1Activity } from './http1-activity.ts'
 import { Http2Activity } from './http2-activity.ts'
 import { maxHeadBytes, parseUpgradeHead, type RequestHead } from './request-head.ts'
@@ -49,8 +49,6 @@ export interface TlsTerminatorOptions {
   isOfOthers(info: RequestInfo): boolean
   /** Learns which connection each WebSocket client uses, so that the client can be paused. */
   holds: InputBackpressure
-  /** Of the servers of HTTP/1.1. */
-  awaitedHeads: PendingHeaders
   /** One source address gets a quarter of them. */
   maxConnections: number
   deadlines: Deadlines
@@ -92,7 +90,7 @@ interface Connection {
 
 /**
  * Terminates TLS with client certificates on one port. Bun.serve verifies client certificates but does not expose them
- * (bun 1.4.5), so this class reads the certificate and forwards the bytes over a unix socket to a plain Bun.serve for
+ * (bun 1.5.0), so this class reads the certificate and forwards the bytes over a unix socket to a plain Bun.serve for
  * that caller.
  */
 export class TlsTerminator {
@@ -155,7 +153,7 @@ export class TlsTerminator {
     for (const socket of [...this.#connections.items()]) socket.terminate()
   }
 
-  /** TLS is begun here and not by the listener, whose certificate cannot be changed (bun 1.4.5). */
+  /** TLS is begun here and not by the listener, whose certificate cannot be changed (bun 1.5.0). */
   #open(raw: Socket<undefined>): void {
     // Undefined where the client has reset it already, as some probes do.
     const address = plainAddress(raw.remoteAddress ?? '')
@@ -170,7 +168,7 @@ export class TlsTerminator {
     const [, socket] = raw.upgradeTLS<Connection>({
       data,
       tls: this.#tls,
-      // Not in bun-types 1.4.4.
+      // Not in bun-types 1.5.0.
       ...({ isServer: true } as object),
       socket: {
         handshake: (socket, success, problem) => this.#handshake(socket, success, problem),
@@ -260,12 +258,12 @@ export class TlsTerminator {
   #connectBackend(socket: Socket<Connection>, httpVersion: HttpVersion): void {
     const { data } = socket
     data.state = 'backend'
-    const { path, release, onPipelined } = this.#options.backendFor(data.certificate, httpVersion, data.address)
-    const activity = httpVersion === 'http2' ? new Http2Activity() : new Http1Activity(onPipelined)
+    const { path, release } = this.#options.backendFor(data.certificate, httpVersion, data.address)
+    const activity = httpVersion === 'http2' ? new Http2Activity() : new Http1Activity()
     data.activity = activity
     for (const chunk of data.early) activity.fromClient(chunk)
     data.release = release
-    const answers = httpVersion === 'http2' ? new Http2Responses() : new Http1Responses(this.#options.awaitedHeads)
+    const frames = httpVersion === 'http2' ? new Http2Responses() : undefined
     const write = (bytes: Buffer) => data.toClient?.write(bytes)
     // Both the pipe and WebSocket backpressure can pause the client.
     const source = new SharedPause(socket)
@@ -277,7 +275,8 @@ export class TlsTerminator {
         open: (backend) => this.#join(socket, source, backend),
         data(_, chunk) {
           activity.fromServer(chunk)
-          answers.pass(holds.passed(chunk, source), write)
+          if (frames) frames.pass(chunk, write)
+          else write(holds.passed(chunk, source))
           releaseBuffer(chunk)
         },
         drain: () => data.toBackend?.drain(),
