@@ -1,4 +1,4 @@
-// Bun 1.4.5 moves @peculiar/x509's own dependencies before the polyfill that mesh/identity imports for them, when it
+// Bun 1.5.0 moves @peculiar/x509's own dependencies before the polyfill that mesh/identity imports for them, when it
 // compiles: it has to come first of all.
 import 'reflect-metadata'
 import { writeSync } from 'node:fs'

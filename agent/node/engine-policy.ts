@@ -2,7 +2,7 @@
  * Adapts the JavaScript engine to a process that is idle most of the time.
  *
  * Code that runs only during the start, or once a second, also reaches the JIT compilers' usual thresholds. Compiling it takes a fifth of
- * an idle agent's memory, and gains nothing. So the thresholds are high unless the main thread is busy. Bun 1.4.5 keeps most of what
+ * an idle agent's memory, and gains nothing. So the thresholds are high unless the main thread is busy. Bun 1.5.0 keeps most of what
  * it has compiled under load, so that code is discarded after a rest.
  */
 import { setAlignedInterval } from '../../mesh/clock/aligned-interval.ts'

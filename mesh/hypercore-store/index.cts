@@ -1,5 +1,4 @@
-// CommonJS, since hypercore-storage does `const RocksDB = require('rocksdb-native')`: the class itself is what it must
-// get. Bun 1.4.5 honours an ES export named 'module.exports' when run from source, and not when bundled.
+// CommonJS, since hypercore-storage does `const RocksDB = require('rocksdb-native')` and must get the class itself.
 import columnFamily = require('./rocksdb/column-family.ts')
 import rocksdb = require('./rocksdb/rocksdb.ts')
 

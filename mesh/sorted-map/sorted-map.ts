@@ -1,6 +1,6 @@
 import BTree from 'sorted-btree'
 
-// Bun 1.4.5: the default import of a CommonJS module marked __esModule is its `default` when run from source, but the
+// Bun 1.5.0: the default import of a CommonJS module marked __esModule is its `default` when run from source, but the
 // whole module when bundled.
 const exported = typeof BTree === 'function' ? BTree : (BTree as { default: typeof BTree }).default
 

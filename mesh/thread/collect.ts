@@ -2,7 +2,7 @@ const everyMs = 60_000
 
 /**
  * For a Worker that is given large messages: its heap is collected when it allocates, so that what the last load left there would
- * stay for as long as it waits (bun 1.4.5). Takes some milliseconds of that thread, once in a minute that had a message.
+ * stay for as long as it waits. Takes some milliseconds of that thread, once in a minute that had a message.
  */
 export function collectAfterMessages(self: Worker): void {
   let isDue = false

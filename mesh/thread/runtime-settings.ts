@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 
-/** Where Bun 1.4.5 is made for short programs, or large machines. */
+/** Where Bun 1.5.0 is made for short programs, or large machines. */
 export const runtimeSettings = {
   // In ms. Left to itself, the allocator walks the heap for free pages ten times a second, which takes as much of a processor as all
   // else that a node does at rest, and gives back what a large answer needs again at once.

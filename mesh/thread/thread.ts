@@ -1,7 +1,7 @@
 /**
  * Starts a Bun Worker from a file of this repository, named from its root (`mesh/store/view/view.worker.ts`).
  *
- * Bun 1.4.5: in a compiled executable `import.meta.url` of every module is that of the executable, so that a URL relative
+ * Bun 1.5.0: in a compiled executable `import.meta.url` of every module is that of the executable, so that a URL relative
  * to the module is not found there; workers are extra entry points that lie below `/$bunfs/root` under their path from
  * the project's root. `scripts/build` passes every `*.worker.ts` file as such an entry point.
  */

@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { backlogMs, tuneSocket } from './socket-options.ts'
 import { type Target, targetOf, UdpSender } from './udp-sender.ts'
 
-/** What a UDXSocket needs of UDP, with the traps of Bun.udpSocket (1.4.5) closed. */
+/** What a UDXSocket needs of UDP, with the traps of Bun.udpSocket (1.5.0) closed. */
 interface DatagramHandler {
   datagram(bytes: Buffer, port: number, host: string, family: 4 | 6): void
 }

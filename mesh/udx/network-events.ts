@@ -45,7 +45,7 @@ function listenAgain(delayMs: number): void {
 async function listen(): Promise<void> {
   const fd = openRouteSocket()
   if (fd < 0) return listenAgain(fallbackMs)
-  // Bun 1.4.5 adopts any socket by its descriptor, which its types do not declare. `close` follows each error.
+  // Bun 1.5.0 adopts any socket by its descriptor, which its types do not declare. `close` follows each error.
   const options = { fd, socket: { data: notify, close: () => listenAgain(reopenMs), error() {} } }
   try {
     const socket = await Bun.connect(options as unknown as Bun.TCPSocketConnectOptions)

@@ -31,7 +31,7 @@ function set(fd: number, level: number, option: number, value: number): boolean 
 
 /** What Bun.udpSocket has no option for. */
 export function tuneSocket(fd: number, family: 4 | 6): void {
-  // Bun 1.4.5 asks for queued errors: an ICMP error from one dead peer would fail the next send to any other.
+  // Bun 1.5.0 asks for queued errors: an ICMP error from one dead peer would fail the next send to any other.
   set(fd, IPPROTO_IP, IP_RECVERR, 0)
   set(fd, IPPROTO_IP, IP_MTU_DISCOVER, PMTUDISC_PROBE)
   if (family === 6) {

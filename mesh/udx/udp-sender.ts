@@ -12,7 +12,7 @@ const udpLevel = 17
 const segmentOption = 103
 
 /**
- * Memory whose pointer stays true. Bun 1.4.5: a small typed array moves when its `buffer` is first needed (`subarray`
+ * Memory whose pointer stays true. Bun 1.5.0: a small typed array moves when its `buffer` is first needed (`subarray`
  * does), and a pointer taken before leads nowhere.
  */
 export const pinned = (sizeBytes: number): Buffer => Buffer.from(new ArrayBuffer(sizeBytes))

@@ -197,7 +197,7 @@ async function compile(
     for (const line of result.logs) console.error(String(line))
     if (!result.success) process.exit(1)
     if (target === 'linux-x64' && !addCpuCheck(fresh)) console.error('build: this Bun has no room for the CPU check')
-    // Bun 1.4.5 signs only for arm64. For x64 it keeps its own signature, which no longer matches the file.
+    // Bun 1.5.0 signs only for arm64. For x64 it keeps its own signature, which no longer matches the file.
     if (target === 'darwin-x64') signAdHoc(fresh)
     if (target.startsWith('darwin-')) verifyAdHoc(readFileSync(fresh))
     if (payload) {

@@ -85,7 +85,7 @@ test('a newer minor release blocks a release if the program has no maintained br
 })
 
 test('a reason for a locked version that the registry lacks does not hide a newer minor release', async () => {
-  published.restic = ['0.1.0', nextMinor('restic')]
+  published.restic = ['0.0.1', nextMinor('restic')]
   const { blockers } = await check(lockWith(`keep restic ${locked('restic')} ${locked('restic')} Checked.`))
   expect(blockers).toEqual([expect.stringContaining(`update restic to ${nextMinor('restic')}`)])
 })
@@ -117,7 +117,7 @@ test('a registry that cannot be asked blocks a release, even with a reason', asy
 })
 
 test('a list without the locked version proves nothing, and needs a reason', async () => {
-  published.restic = ['0.1.0']
+  published.restic = ['0.0.1']
   expect(await check()).toMatchObject({ state: 'unknown', blockers: [expect.stringContaining('does not list restic')] })
   expect((await check(lockWith(`keep restic ${locked('restic')} ${locked('restic')} Checked.`))).state).toBe('current')
 })

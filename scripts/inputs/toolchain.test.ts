@@ -37,7 +37,7 @@ test.each([
 test('a download of Bun that differs from the lock file is not kept', () => {
   const download =
     'for name in x64 aarch64; do f=$3/node_modules/@oven/bun-linux-$name/bin; mkdir -p $f; echo >$f/bun; done'
-  const { exitCode, error, cached } = runScript(['lock'], { bun: 'echo 0.1.0', npm: download })
+  const { exitCode, error, cached } = runScript(['lock'], { bun: 'echo 1.0.0', npm: download })
   expect([exitCode, error]).toEqual([1, expect.stringContaining('is not the Bun of scripts/inputs.lock')])
   expect(cached.filter((path) => /(\/bun|verified)$|\.new-/.test(String(path)))).toEqual([])
 })

@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readImageArchive } from '../../agent/worker/oci/archive.ts'
 import { machineMirrors } from '../../scripts/debian/suite.ts'
@@ -100,9 +100,7 @@ export class ImageRoots {
     for (const [digest, blob] of blobs) {
       const hash = digest.replace('sha256:', '')
       const kind = digest === manifest ? 'manifests' : 'blobs'
-      // Given a slice of a file, Bun 1.4.5 writes all of that file.
-      const bytes =
-        'bytes' in blob ? blob.bytes : readFileSync(blob.file).subarray(blob.offset, blob.offset + blob.sizeBytes)
+      const bytes = 'bytes' in blob ? blob.bytes : Bun.file(blob.file).slice(blob.offset, blob.offset + blob.sizeBytes)
       await Bun.write(join(folder, kind, 'sha256', hash.slice(0, 2), hash, 'data'), bytes)
     }
     return root

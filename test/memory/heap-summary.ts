@@ -48,7 +48,7 @@ export function summarizeHeap(heap: HeapSnapshot, rows = 15): { liveMb: number; 
       holders.set(edges[edge + 2]!, isAnonymous ? holder : isField ? `${name}.${strings[edges[edge + 1]!]}` : name)
     }
   }
-  // Bun 1.4.5 leaves out the edges of large Maps.
+  // A snapshot may lack the edges to some objects.
   for (let node = 0; node < nodes.length; node += fields.length) {
     if (!holders.has(node)) add(byHolder, `${classOf(node)} without a path`, nodes[node + 3]!)
   }

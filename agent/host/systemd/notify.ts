@@ -17,7 +17,7 @@ let libc: ReturnType<typeof openLibc> | undefined
 
 /**
  * Reports the node's state to systemd (`READY=1`, `STOPPING=1`, `STATUS=...`), see sd_notify(3). Does nothing without
- * NOTIFY_SOCKET, and ignores send errors. Uses libc because Bun 1.4.5 has no Unix datagram sockets.
+ * NOTIFY_SOCKET, and ignores send errors. Uses libc because Bun 1.5.0 has no Unix datagram sockets.
  */
 export function notifySystemd(state: string, socket: string | undefined = process.env.NOTIFY_SOCKET): void {
   if (socket === undefined || socket === '') return

@@ -25,7 +25,7 @@ export async function runProbe(
   if (probe.exec) return execProbe(connection, target.containerId, probe.exec.command ?? [], timeoutMs)
   try {
     const outcome = await networkProbe(probe, target, timeoutMs)
-    // Bun 1.4.5 reports ECONNREFUSED when the agent has no descriptor left for the socket. This throws the real error.
+    // This throws if the agent has no descriptor left for a socket, which is not the container's failure.
     if (outcome.result === 'failure') closeSync(openSync('/dev/null', 'r'))
     return outcome
   } catch (error) {

@@ -25,7 +25,7 @@ export function hasReader(fifo: string): boolean {
 }
 
 /**
- * The FIFOs of one command. Bun 1.4.5: a blocking open or read of a FIFO holds one of few pool threads, and a handful
+ * The FIFOs of one command. Bun 1.5.0: a blocking open or read of a FIFO holds one of few pool threads, and a handful
  * of them stop the process; so they are opened non-blocking, with a second writer that keeps readers from seeing an end
  * before the shim has opened its side. Neither Bun's streams nor its sinks close a descriptor that they were given.
  */

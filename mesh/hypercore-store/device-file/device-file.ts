@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 /**
- * Stands in for device-file 2.3, whose setAttr crashes Bun 1.4.5. The file says that the directory holds a corestore; the
+ * Stands in for device-file 2.3, whose setAttr crashes Bun 1.5.0. The file says that the directory holds a corestore; the
  * lock on it is the store's own (see DirectoryLock).
  */
 export class DeviceFile {

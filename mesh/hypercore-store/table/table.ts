@@ -24,7 +24,7 @@ export class Table {
   readonly sizeBytes: number
   readonly meta: TableIndex
   readonly #path: string
-  /** No FileHandle: Bun 1.4.5 throws out of nowhere when a forgotten view's is collected. */
+  /** No FileHandle: Bun 1.5.0 throws out of nowhere when a forgotten view's is collected. */
   readonly #fd: number
   readonly #cache: BlockCache
   /** Blocks on their way from the disk: whoever asks meanwhile gets the same. */

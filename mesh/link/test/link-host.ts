@@ -9,7 +9,7 @@ import type { Connection } from '../transport.ts'
 import { type Node, Recorder, startNode } from './node.ts'
 
 const chunkBytes = 64 * 1024
-/** Wall clock: compared between processes (Bun 1.4.5: process.hrtime is not the same in all of them). */
+/** Wall clock: compared between processes (Bun 1.5.0: process.hrtime is not the same in all of them). */
 const nowMs = () => performance.timeOrigin + performance.now()
 
 interface Hosted {

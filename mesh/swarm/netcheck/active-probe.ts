@@ -37,11 +37,10 @@ export async function probeFrom(
   const configured = ipv4.filter(isOther).slice(0, maxConfiguredHosts)
   const known = node.toArray({ limit: Number.POSITIVE_INFINITY }).filter(isOther).slice(0, nodesOfTable)
   const remoteIpv6 = ipv6.filter((to) => isGlobalIpv6(to.host) && !isOnLocalNetwork(to.host))
-  const [ofDht, ofIpv6] = await Promise.all([
+  const [ofDht, overIpv6] = await Promise.all([
     pingAll(node, [...configured, ...known]),
-    Promise.all(remoteIpv6.slice(0, maxConfiguredHosts).map(tryHost)),
+    tcpContacts(remoteIpv6.slice(0, maxConfiguredHosts)),
   ])
-  const overIpv6 = ofIpv6.flatMap(({ contacts }) => contacts)
   if (ofDht.dht === 'works') return { ...host, ...ofDht, contacts: overIpv6 }
   // A name that does not resolve is a silent DHT too.
   const isUsed = ofDht.silentHosts.length > 0 || (names.length > 0 && ipv4.length === 0)
@@ -85,15 +84,13 @@ async function pingAll(node: HyperDHT, targets: readonly Endpoint[]): Promise<Dh
 
 /** A host that refuses UDP too has only stopped its DHT node, which says nothing about a firewall. */
 async function onlyOverTcp(targets: readonly Endpoint[]): Promise<Contact[]> {
-  const results = await Promise.all(targets.map(tryHost))
-  return results.some(({ udpError }) => udpError !== undefined) ? [] : results.flatMap(({ contacts }) => contacts)
+  const [contacts, udpErrors] = await Promise.all([tcpContacts(targets), Promise.all(targets.map(udpErrorOf))])
+  return udpErrors.some((error) => error !== undefined) ? [] : contacts
 }
 
-/** Bun 1.4.5 reports a missing route over TCP as a refusal. Only the error of a datagram tells the two apart. */
-async function tryHost(to: Endpoint): Promise<{ contacts: Contact[]; udpError?: string }> {
-  const [responds, udpError] = await Promise.all([respondsToTcp(to), udpErrorOf(to)])
-  const isReached = responds && (udpError === undefined || udpError === 'ECONNREFUSED')
-  return { contacts: isReached ? [{ host: to.host, protocol: 'tcp' }] : [], udpError }
+async function tcpContacts(targets: readonly Endpoint[]): Promise<Contact[]> {
+  const responds = await Promise.all(targets.map(respondsToTcp))
+  return targets.filter((_, index) => responds[index]).map(({ host }) => ({ host, protocol: 'tcp' }))
 }
 
 function respondsToTcp({ host, port }: Endpoint): Promise<boolean | undefined> {

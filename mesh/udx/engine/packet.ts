@@ -13,7 +13,7 @@ const version = 1
 export const PacketType = { DATA: 1, END: 2, SACK: 4, MESSAGE: 8, DESTROY: 16, HEARTBEAT: 32 } as const
 
 /**
- * Skein's additions to the type field, which libudx and earlier releases ignore. `ACK_MAY_WAIT`: the sender's timers allow
+ * Skein's additions to the type field, which libudx ignores. `ACK_MAY_WAIT`: the sender's timers allow
  * for a delayed acknowledgement. `ACK_WAITED` is sent only in response to that: the low 12 bits of rwnd then hold the delay.
  */
 export const AckFlag = { ACK_MAY_WAIT: 64, ACK_WAITED: 128 } as const
@@ -145,7 +145,7 @@ export function typesOf(datagram: Uint8Array): number {
 const noRanges: SackRange[] = []
 const noBytes = new Uint8Array(0)
 
-// Shifts instead of a DataView: three times as fast for datagrams seen once (Bun 1.4.5).
+// Shifts instead of a DataView: more than twice as fast for datagrams seen once (Bun 1.5.0).
 function readUint32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
 }

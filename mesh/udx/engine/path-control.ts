@@ -3,7 +3,7 @@ import type { PathMtu, ProbeRound } from './path-mtu.ts'
 import type { Seq } from './sequence.ts'
 
 /**
- * Skein's additions for the path MTU are heartbeats with a payload, which libudx and earlier releases only acknowledge, and
+ * Skein's additions for the path MTU are heartbeats with a payload, which libudx only acknowledges, and
  * which relays forward. The first byte is the kind. A probe and its response go on with the round (u8) and the size (u16).
  */
 const kinds = { probe: 1, response: 2, firstHalf: 3, secondHalf: 4 }

@@ -11,7 +11,7 @@ class Path {
   nowMs = 0
   receivedBytes = 0
   sentBytes = 0
-  /** As libudx and earlier releases, which know no heartbeats with a payload. */
+  /** As libudx, which knows no heartbeats with a payload. */
   isPeerOlder = false
   #arrivals: { atMs: number; to: number; datagram: Uint8Array }[] = []
 

@@ -15,7 +15,7 @@ const confirmAfterMs = 500
 /** Separates the rounds, so that one burst of loss does not spoil all. It also lets a reordered response arrive. */
 const roundGapMs = 80
 const maxRounds = { search: 4, confirm: 3, raise: 1 }
-/** The wait for a round's marker. Earlier releases and udx-native never respond. */
+/** The wait for a round's marker. udx-native never responds. */
 const silence = { firstMs: 1000, maxMs: 600_000 }
 const never = Number.POSITIVE_INFINITY
 

@@ -38,7 +38,7 @@ if (Bun.isMainThread && process.argv[2] === 'start') {
       },
       '/files': async () => Response.json(await sourceFiles()),
       '/collect': () => Response.json(Bun.gc(true)),
-      // The option is not in bun-types 1.4.4.
+      // The option is not in bun-types 1.5.0.
       '/allocator': () => Response.json((heapStats as (options: object) => object)({ dump: true })),
       '/heap': () => new Response(Bun.generateHeapSnapshot('v8')),
     },

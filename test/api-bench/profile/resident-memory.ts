@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** The parts of `heapStats({ dump: true })` that are used here (Bun 1.4.5). */
+/** The parts of `heapStats({ dump: true })` that are used here (Bun 1.5.0). */
 export interface AllocatorDump {
   mimallocDump: { heaps: { pages: { block_size: number; used: number }[] }[] }
 }

@@ -159,7 +159,7 @@ export class Dashboard {
     const authority = servingCa(liveKeyring.current)
     const first = await openServingCertificate(path, authority, names, clock.nowMs())
     listen(first)
-    // A listener's certificate cannot be changed (bun 1.4.5). Sessions stay, and browsers connect again.
+    // A listener's certificate cannot be changed (bun 1.5.0). Sessions stay, and browsers connect again.
     renewal = new CertificateRenewal({ path, authority, names, clock, log }, first, (next) => {
       renewing = server
         .stop()

@@ -87,7 +87,7 @@ export class DevicePlugins {
       )
     }
     const plugin = await (await import('./device-plugin.ts')).DevicePlugin.connect(endpoint)
-    // In Bun 1.4.5, appendFile ignores `flush`.
+    // In Bun 1.5.0, appendFile ignores `flush`.
     if (!this.#plugins.has(resource)) writeFileSync(this.#file, `\n${resource}`, { flag: 'a', flush: true })
     this.#plugins.get(resource)?.close()
     this.#plugins.set(resource, plugin)

@@ -56,7 +56,7 @@ export class ReceiveWindow {
 }
 
 /**
- * Yields everything that the socket has buffered. In Bun 1.4.5 each read returns one chunk and lets a larger one in, so
+ * Yields everything that the socket has buffered. In Bun 1.5.0 each read returns one chunk and lets a larger one in, so
  * the buffer of a slow reader would grow by many MB.
  */
 export async function* readBuffered(socket: Socket): AsyncGenerator<Uint8Array> {

@@ -23,8 +23,8 @@ export interface WriteOptions {
 export type BlobSource = (offset: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 /**
- * containerd's blobs. Its API locks, verifies and commits them, but their bytes go through its files: the API cannot read
- * a download in progress, and Bun 1.4.5 stalls in an HTTP/2 request that outgrows its flow control window.
+ * containerd's blobs. Its API locks, verifies and commits them, but their bytes go through its files, because the API
+ * cannot read a download in progress.
  */
 export class ContentStore {
   readonly #content: RuntimeConnection['content']

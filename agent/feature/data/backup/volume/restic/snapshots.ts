@@ -13,7 +13,7 @@ interface Snapshot {
   summary?: { total_bytes_processed?: number }
 }
 
-/** Replaces `consistent` if a deposed primary may have made the backup. Earlier releases then restore it only by its ID. */
+/** Replaces `consistent` if a deposed primary may have made the backup. */
 export const unconfirmedTag = 'consistent-unconfirmed'
 
 /** All tags but the consistency, separated by commas, as restic's flags take them. */
