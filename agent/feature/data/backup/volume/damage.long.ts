@@ -3,9 +3,8 @@ import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { linkSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { configmaps } from '../../../../../api/schema/generated/resources.ts'
 import { until } from '../../../../../test/lab/until.ts'
-import { backupObject } from '../settings/schema.ts'
+import { storeSettings } from '../settings/stored.ts'
 import { forgetCall, listBackupsCall, restoreCall, verifyCall, volumeScheduleCall } from './model/rpc.ts'
 import { backupLab } from './test/backup-lab.ts'
 
@@ -63,9 +62,9 @@ test('a backup that cannot be healed is marked, gives its intact files, and ages
   const { id } = backups[1]!
   expect((await restore({ id })).problem).toContain('add --partial')
   expect(await restore({ id, isPartial: true })).toMatchObject({ files: ['later'], leftOut: { paths: both } })
-  await lab.client.resource(configmaps, 'kube-system').create({ metadata: backupObject, data: { keep: '1' } })
+  await storeSettings(lab.client, { keep: '1' })
   for (let round = 0; round < 3; round++) await lab.backUp(claim)
-  await lab.client.resource(configmaps, 'kube-system').delete(backupObject.name)
+  await storeSettings(lab.client, { keep: '7' })
   const { damage, incomplete } = await verify()
   expect([damage, incomplete]).toEqual([undefined, 0])
 })

@@ -1,13 +1,13 @@
 import { expect, test } from 'bun:test'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { configmaps, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { activeKeyId } from '../../../../../mesh/identity/keys/key-sets.ts'
 import { createRecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
 import { rotated } from '../../../../../mesh/identity/test/rotated-keyring.ts'
 import { decryptionKeyOf } from '../archive/snapshot.ts'
 import { clusterFingerprint } from '../scheduled/name.ts'
-import { backupObject } from '../settings/schema.ts'
+import { storeSettings } from '../settings/stored.ts'
 import { lastBackupIdAnnotation } from '../shared/volume.ts'
 import { decryptPasswords, readPassword } from './command/password.ts'
 import { backUpCall, forgetCall, listBackupsCall, passwordFilesCall, restoreCall, unlockCall } from './model/rpc.ts'
@@ -47,7 +47,7 @@ test('backups after a key rotation have a new password, and earlier backups rest
   expect(await restore('c')).toContain('a rotation that this cluster lacks')
   liveKeyring.replace(second)
 
-  await lab.client.resource(configmaps, 'kube-system').create({ metadata: backupObject, data: { keep: '2' } })
+  await storeSettings(lab.client, { keep: '2' })
   const newest = await backUp('newest')
   expect((await s2.admin.call(listBackupsCall, { claim }))!.backups.map(({ time }) => time)).toEqual([
     newest.time,

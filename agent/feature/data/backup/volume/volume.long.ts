@@ -14,9 +14,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
-import { configmaps, nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { inventoryOf } from '../../volumes/decision/inventory.ts'
-import { backupObject } from '../settings/schema.ts'
+import { storeSettings } from '../settings/stored.ts'
 import {
   backUpCall,
   forgetCall,
@@ -88,7 +88,7 @@ test('a restore as of a time creates a new PVC, with owners, modes and links', a
 })
 
 test('a failed freeze marks the backup, and retention then keeps the last consistent one', async () => {
-  await lab.client.resource(configmaps, 'kube-system').create({ metadata: backupObject, data: { keep: '1' } })
+  await storeSettings(lab.client, { keep: '1' })
   useBy(join(lab.root, 'gone/cgroup.freeze'), {})
   const { problem, backup } = await backUp()
   expect([problem, backup?.consistency]).toEqual([undefined, 'inconsistent'])
