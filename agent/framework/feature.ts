@@ -38,7 +38,7 @@ export interface Feature<Needs = never, Gives = unknown, Options extends object 
   /** The `warnings.ts` and `risks.ts` files that define its health warnings. */
   warnings?: WarningModules
   /** Loads its admission plugins. They are in force whether or not the feature runs. */
-  admission?(): Promise<{ admissionPlugins(registry: Registry, levels: LevelCheck): AdmissionPlugin[] }>
+  admission?(): Promise<{ admissionPlugins(registry: Registry): AdmissionPlugin[] }>
   /**
    * Loads the module that says what puts it in use. A node loads its `start` and its controllers only then. Only for an optional
    * feature that no other one needs, and that reports nothing while it is unused.
@@ -70,11 +70,6 @@ export interface UsingObjects {
   name?: string
   /** Called for each new or changed object, which is parsed for it. */
   matches?(object: ApiObject): boolean
-}
-
-export interface LevelCheck {
-  /** Throws an `AdminRefusal` that names the nodes that are too old for the level. Changes nothing. */
-  assertPossible(use: { level: number; what: string }): Promise<void>
 }
 
 /** What a feature does on an edge node: the same as on a full peer, or what `note` says. The manual prints the note. */

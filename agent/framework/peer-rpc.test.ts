@@ -1,7 +1,7 @@
 import { expect, test } from 'bun:test'
 import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import { failureOf } from '../../test/lab/failure.ts'
-import { elect, missesEarlierMember } from './election.ts'
+import { missesEarlierMember } from './election.ts'
 import { linkedMembers, PeerCall, PeerStream, type Peers } from './peer-rpc.ts'
 import { linkedPeers } from './test/peers.ts'
 
@@ -33,17 +33,12 @@ test('askAll returns the response or error of each linked member, in order', asy
   expect((await greeting.askAll(s2, { from: '' })).map(({ peer }) => peer.name)).toEqual(['s1', 's3'])
 })
 
-test('the first linked member that responds is chosen', async () => {
+test('a node notices that an earlier member is not linked', async () => {
   const { network, nodes } = await threeNodes()
-  const [s1, s2] = nodes
-  const election = () => elect(s2, greeting, { from: '' }, async () => 's2')
-  expect(await election()).toEqual({ responses: ['s2'], isChosen: true })
-  greeting.serve(s1.tunnels, async () => 's1')
-  expect(await election()).toEqual({ responses: ['s1', 's2'], isChosen: false })
+  const s2 = nodes[1]
   expect(missesEarlierMember(s2)).toBe(false)
   network.cut('s1')
   while (linkedMembers(s2).length === 3) await Bun.sleep(1)
-  expect(await election()).toEqual({ responses: ['s2'], isChosen: true })
   expect(missesEarlierMember(s2)).toBe(true)
 })
 

@@ -5,9 +5,7 @@
  * settings must check them with the schema first.
  */
 import type { ApiObject } from '../../api/object/object.ts'
-import type { StoredObjects } from '../../api/object/object-check.ts'
 import { shortened } from '../../api/object/short-text.ts'
-import { configmaps } from '../../api/schema/generated/resources.ts'
 
 /** Only administrators can write to this namespace. */
 export const settingsNamespace = 'kube-system'
@@ -18,14 +16,8 @@ export const authenticationConfigMap = 'authentication-configuration'
 /** A new cluster is created with this ConfigMap. An upgraded cluster lacks it, and so asks no router for a port. */
 export const portMappingConfigMap = 'skein-port-mapping'
 
-/** A new cluster is created with this ConfigMap. An upgraded cluster lacks it, and so keeps the defaults that its scripts expect. */
+/** Release 0.6.0 applies its safeguards only while this ConfigMap says so. */
 export const safeguardsConfigMap = 'skein-safeguards'
-
-export const enablesSafeguards = (configMap: object | undefined): boolean =>
-  (configMap as { data?: SettingsData } | undefined)?.data?.enabled?.trim() === 'true'
-
-export const hasSafeguards = (stored: StoredObjects): boolean =>
-  enablesSafeguards(stored.get(configmaps, settingsNamespace, safeguardsConfigMap)?.object)
 
 export const backupConfigMap = 'skein-backup'
 /** The credentials of backup destinations. */

@@ -1,6 +1,7 @@
 import { backupSettings } from './backup-settings.ts'
 import { configKeys } from './config-keys.ts'
 import type { Migration } from './migration.ts'
+import { raftLog } from './raft-log.ts'
 import { safeguards } from './safeguards.ts'
 import { secretsEncryption } from './secrets-encryption.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
@@ -8,6 +9,7 @@ import { siteArpTargets } from './site-arp-targets.ts'
 /** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
 export const migrations: readonly Migration[] = [
   configKeys,
+  raftLog,
   secretsEncryption,
   safeguards,
   backupSettings,

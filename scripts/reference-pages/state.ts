@@ -1,15 +1,14 @@
 import type { DeclaredState } from '../../agent/framework/state/declaration.ts'
-import { code, sentence, table } from './markdown.ts'
+import { code, table } from './markdown.ts'
 
 const readers = { all: 'All', ingress: 'Those that serve ingress' }
 
-export function statePage({ objects, crds, storeKeys, levels, edgeConfigMaps }: DeclaredState): string[] {
+export function statePage({ objects, crds, storeKeys, edgeConfigMaps }: DeclaredState): string[] {
   const rows = {
     managed: objects.filter((one) => one.isManaged).map(({ kind, name, about }) => [kind, code(name), about]),
     edge: [...edgeConfigMaps].map(([key, edge]) => [code(key), readers[edge]]),
     crds: crds.map((one) => [one.resources.map(({ kind }) => kind).join(', '), one.installedBy ?? 'The leader']),
     keys: storeKeys.map(({ prefix, about }) => [code(prefix), about]),
-    levels: levels.map(({ level, what }) => [String(level), sentence(what)]),
   }
   return [
     '# Stored state',
@@ -24,8 +23,5 @@ export function statePage({ objects, crds, storeKeys, levels, edgeConfigMaps }: 
     table(['Kinds', 'Installed by'], rows.crds.sort()),
     '## Keys outside the Kubernetes API',
     table(['Prefix', 'Contents'], rows.keys.sort()),
-    '## Feature levels',
-    'Raising the level [prevents a downgrade](../../CHANGELOG.md#what-prevents-a-downgrade). Skein takes a backup first, and does not raise the level if that fails.',
-    table(['Level', 'Raised for'], rows.levels.sort()),
   ]
 }

@@ -32,7 +32,6 @@ test("each declaration of keys, CRDs and levels is listed in a manifest's state"
   const inSource = (pattern: RegExp) => matches(pattern).length
   expect(declared.storeKeys).toHaveLength(inSource(/kind: 'keys',\s+prefix/g))
   expect(declared.crds).toHaveLength(inSource(/kind: 'crds',/g))
-  expect(declared.levels).toHaveLength(inSource(/\blevelUse\(/g))
 })
 
 test('only keyWriter commits to the store, only the installer writes CRDs, and only LevelGate raises a level', () => {
@@ -43,6 +42,7 @@ test('only keyWriter commits to the store, only the installer writes CRDs, and o
   ).toEqual([
     'agent/feature/applications/compose/node/routes.ts',
     'agent/feature/sites/site-deployment/crds/install.ts',
+    'agent/migrations/site-arp-targets.ts',
   ])
   expect(filesWith(/consensus\s*\.requireLevel\((?!.*isDryRun: true)/g)).toEqual(['agent/cluster/level-gate.ts'])
   // These write the first entries of a new or restored log.

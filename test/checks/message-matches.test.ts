@@ -5,11 +5,7 @@ import { productFiles } from './syntax.ts'
 
 /** For each file: how many matches it may have, and why a code cannot replace them. */
 const exceptions: Record<string, [count: number, why: string]> = {
-  // The one decoder of a format that is stored, or that nodes of earlier releases send.
-  'agent/feature/operations/alerts/model/legacy-sentences.ts': [
-    1,
-    'nodes of earlier releases send their warnings as sentences',
-  ],
+  // The one decoder of a format that is stored or sent as text.
   'agent/feature/data/history/api/obstacle-warning.ts': [1, 'an HTTP warning has only a text'],
   'agent/feature/data/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
   'agent/feature/network/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],

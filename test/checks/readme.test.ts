@@ -41,7 +41,7 @@ test.each(documents)('the command lines in %s make sense', async (document) => {
 test('a command line that makes no sense is noticed', async () => {
   expect(await complaint(['start', '--joyn', 'TOKEN'])).toContain("unknown option '--joyn'")
   expect(await complaint(['pack'])).toContain("'--out <file>' not specified")
-  expect(await complaint(['snapshot', 'store', 'file'])).toContain("not 'store'")
+  expect(await complaint(['backup', 'store', 'file'])).toContain("not 'store'")
   expect(await complaint(['install', '--listen', '6443'])).toContain('expected ADDRESS:PORT')
   expect(await complaint(['retsart'])).toContain('unknown command')
 })
@@ -121,7 +121,7 @@ test('documents and help examples call each command by its name, not by an alias
       const [written, path] = subcommand ? [`${name} ${verb}`, subcommand.path] : [name, command?.path ?? name]
       return written === path ? [] : `write skein ${path}, not skein ${written}`
     })
-  expect(aliasesIn('`skein page`, skein node ls, skein backup take')).toHaveLength(2)
+  expect(aliasesIn('`skein volume`, skein node ls, skein backup take')).toHaveLength(2)
   const aboutEarlierReleases = ['CHANGELOG.md', 'docs/reference/upgrades.md']
   const texts = [
     // One section of the CLI reference lists the aliases.

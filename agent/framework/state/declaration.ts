@@ -59,7 +59,6 @@ export const settingsOfKind = <T extends KubernetesObject>(
 export interface FirstObject {
   kind: string
   client: Client
-  requireLevel(use: LevelUse): Promise<unknown>
 }
 
 /** CRDs that Skein installs together. The leader keeps them up to date. */
@@ -78,25 +77,9 @@ export interface DeclaredCrds {
   disabledBy?: string
 }
 
-/** An action after which the cluster holds state that earlier releases would get wrong. `LevelGate` raises the level for it. */
-export interface LevelUse {
-  kind: 'level'
-  level: number
-  /** The subject of messages, such as "revoking a user". */
-  what: string
-}
-
-export const levelUse = (level: number, what: string): LevelUse => ({ kind: 'level', level, what })
-
 /** An `ObjectCheck` validates objects that belong to users, such as the annotations of a Service. */
 export type Declaration =
-  | DeclaredObject
-  | DeclaredCrds
-  | DeclaredSettings
-  | StoreKeys
-  | LevelUse
-  | SiteReference
-  | (ObjectCheck & { kind?: undefined })
+  DeclaredObject | DeclaredCrds | DeclaredSettings | StoreKeys | SiteReference | (ObjectCheck & { kind?: undefined })
 
 /** What schemas may need to know about the cluster. */
 export interface ClusterFacts {
@@ -115,7 +98,6 @@ export interface DeclaredState {
   crds: DeclaredCrds[]
   settings: DeclaredSettings[]
   storeKeys: StoreKeys[]
-  levels: LevelUse[]
   siteReferences: SiteReference[]
   checks: ObjectCheck[]
   edgeConfigMaps: EdgeConfigMaps
@@ -128,7 +110,6 @@ export function collectState(all: readonly Declaration[]): DeclaredState {
     crds: all.filter((one) => one.kind === 'crds'),
     settings: all.filter((one) => one.kind === 'settings'),
     storeKeys: all.filter((one) => one.kind === 'keys'),
-    levels: all.filter((one) => one.kind === 'level'),
     siteReferences: all.filter((one) => one.kind === 'sites'),
     checks: [...objects.flatMap(({ check }) => check ?? []), ...all.filter((one) => one.kind === undefined)],
     edgeConfigMaps: new Map(

@@ -8,17 +8,13 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../../api/resource/ad
 import { customresourcedefinitions } from '../../../api/schema/generated/resources.ts'
 import { crdNameOf } from '../../control/controller-runtime/built-in-crd.ts'
 import { AdminRefusal } from '../../framework/admin-rpc.ts'
-import type { DeclaredCrds, FirstObject } from '../../framework/state/declaration.ts'
+import type { DeclaredCrds } from '../../framework/state/declaration.ts'
 
 /**
  * Enables a feature for its first object, so that manifests need no command before them. The CRDs are not installed in every cluster,
  * because Helm would then refuse the charts of the projects that own these kinds. A CRD that is already stored enables nothing.
  */
-export function firstObjectPlugin(
-  api: LocalApi,
-  all: readonly DeclaredCrds[],
-  requireLevel: FirstObject['requireLevel'],
-): AdmissionPlugin {
+export function firstObjectPlugin(api: LocalApi, all: readonly DeclaredCrds[]): AdmissionPlugin {
   const authorizer = new RbacAuthorizer(rbacSource(api.registry))
   const byName = new Map(all.flatMap((declared) => declared.resources.map((ref) => [crdNameOf(ref), declared])))
   const groups = new Set(all.flatMap(({ resources }) => resources.map(({ group }) => group)))
@@ -37,7 +33,7 @@ export function firstObjectPlugin(
     if (chart) throw refusal(`the HelmChart ${chart.metadata.name} has not installed its CRD yet: try again afterwards`)
     if (context.dryRun) return
     try {
-      await declared.enable!({ kind: definition.kind, client: api.client('system:skein:crd-installer'), requireLevel })
+      await declared.enable!({ kind: definition.kind, client: api.client('system:skein:crd-installer') })
     } catch (error) {
       throw error instanceof AdminRefusal ? refusal(error.message) : error
     }

@@ -63,7 +63,7 @@ export async function start({
   const localApi = await startLocalApiOn(cluster.apiStore, standIns)
   const { registry } = localApi
   for (const module of await Promise.all(features.map((feature) => feature.admission?.())))
-    for (const plugin of module?.admissionPlugins(registry, cluster.levels) ?? []) registry.admission.add(plugin)
-  registry.admission.add(firstObjectPlugin(localApi, onDemand, (use) => cluster.levels.require(use)))
+    for (const plugin of module?.admissionPlugins(registry) ?? []) registry.admission.add(plugin)
+  registry.admission.add(firstObjectPlugin(localApi, onDemand))
   return { gives: { declared, localApi, startLocalApiOn }, stop: () => localApi.stop() }
 }

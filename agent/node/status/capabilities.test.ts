@@ -12,7 +12,7 @@ import { nodeFeatures } from '../features.ts'
 import { capabilitiesText, start } from './capabilities.ts'
 
 const { features } = nodeFeatures
-/** The annotations as release 0.4.0 stores them. */
+/** The annotations as nodes store them. */
 const stored = {
   peer: 'autonomy=ok,backup-volumes=ok,failover=ok,ingress=ok,load-balancer=ok,volume-holder=ok',
   edge: 'backup-volumes=ok,failover=ok,ingress=ok,load-balancer=ok',
@@ -46,10 +46,8 @@ test('an unused feature counts as failed while the network has failed', () => {
   expect(textOf('peer', [{ name: 'network', state: 'failed', message: '' }])).toContain('ingress=failed')
 })
 
-test('a node of release 0.3.0 is judged by its role, also after a rollback', () => {
-  const oldReport = { 'skein.local/host': '{"addresses":[]}' }
-  expect([ableOf({}), ableOf(nodeOf('peer', 'ingress=failed', oldReport))]).toEqual([capabilities, capabilities])
-  expect(ableOf(nodeOf('edge', stored.edge, oldReport))).toEqual(['ingress'])
+test('until it has published its list, a full peer has all capabilities and an edge node has none', () => {
+  expect([ableOf({}), ableOf(nodeOf('edge', ''))]).toEqual([capabilities, []])
 })
 
 test('an unknown state is not healthy', () => {

@@ -6,6 +6,7 @@ import { sealKeys } from '../../../../mesh/identity/keys/sealed-keys.ts'
 import { encodeRecord, stateKeys } from '../../../../mesh/identity/member.ts'
 import type { Change } from '../../../../mesh/store/store.ts'
 import { Reconciler, type Requeue } from '../../../framework/reconciler.ts'
+import { takeExtraBackup } from '../../data/backup/index.ts'
 import type { Needs } from './needs.ts'
 import { oldKeyUsers } from './old-key-users.ts'
 import { nextStep, type RotationFacts } from './plan.ts'
@@ -95,13 +96,12 @@ export class RotationDriver {
   }
 
   async #switch(rotation: Rotation): Promise<void> {
-    const { cluster, mesh, log } = this.#node
+    const { cluster, mesh, running, log } = this.#node
     const switched = { phase: 'switched', active: rotation.number, switchedMs: mesh.clock.nowMs() } as const
     await this.#write(rotation, switched, () => revokeJoinTokens(cluster.membership))
     // Earlier snapshots lack the keys of new volume backups, and a new recovery key opens none of them.
-    const snapshot = cluster.levels.takeSnapshot?.() ?? Promise.reject(new Error('the feature backup is not running'))
-    snapshot.catch(({ message }: Error) => {
-      log.warn('no snapshot with the new keys was taken: run skein snapshot take', { error: message })
+    takeExtraBackup(running.admin).catch(({ message }: Error) => {
+      log.warn('no backup with the new keys was taken: run skein backup take', { error: message })
     })
   }
 

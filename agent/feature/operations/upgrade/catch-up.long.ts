@@ -1,4 +1,4 @@
-/** Builds a future release in which a site's edge token needs the next feature level. This build cannot read that level. */
+/** Builds a future release with the next feature level, which this build cannot read. */
 
 import { afterAll, expect, test } from 'bun:test'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -23,9 +23,11 @@ function buildFutureRelease(): Promise<string> {
   const change: Change[] = [
     {
       file: 'mesh/log/codec/feature-level.ts',
-      texts: { [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${next}` },
+      texts: {
+        [`knownFeatureLevel = ${knownFeatureLevel}`]: `knownFeatureLevel = ${next}`,
+        [`previousFeatureLevel = ${knownFeatureLevel - 1}`]: `previousFeatureLevel = ${knownFeatureLevel}`,
+      },
     },
-    { file: 'agent/cluster/assignment/state.ts', texts: { 'levelUse(siteLogLevel,': `levelUse(${next},` } },
     // The leader would wait ten minutes for the absent node.
     { file: 'mesh/consensus/voter-selection.ts', texts: { 'replaceAfterMs: 600_000': 'replaceAfterMs: 10_000' } },
   ]
@@ -40,7 +42,6 @@ test('an upgrade survives a power cut, the level waits for confirmation, and a n
   const [first, absent] = [scene.first, cluster.servers[1]!]
   const stateOf = ({ dataDirectory }: typeof first) => readState(join(dataDirectory, 'upgrade'))
   const level = async () => JSON.parse(await first.ask('storage-format', 'status', '-o', 'json')).featureLevel
-  const createToken = () => first.token('--edge', '--site', 'shop').then(() => 'created', String)
   await scene.trust()
   await until('the key is stored', async () => (await stateOf(absent)).trustedKeys?.length === 1)
   await absent.end('SIGTERM')
@@ -53,13 +54,11 @@ test('an upgrade survives a power cut, the level waits for confirmation, and a n
   await first.start()
   await scene.until('Upgraded')
 
-  expect(await createToken()).toContain('skein upgrade confirm')
-  expect(await level()).toBeLessThanOrEqual(knownFeatureLevel)
+  expect(await level()).toBe(knownFeatureLevel)
   await first.ask('upgrade', 'confirm')
   await scene.until('Confirmed')
   await expect(first.ask('upgrade', 'rollback')).rejects.toThrow('is confirmed')
-  await untilEqual('the token', createToken, 'created')
-  expect(await level()).toBe(knownFeatureLevel + 1)
+  await untilEqual('the level', level, knownFeatureLevel + 1)
 
   await absent.start()
   await scene.until(({ nodes }) => nodes.every(({ phase }) => phase === 'Done'))

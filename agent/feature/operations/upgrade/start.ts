@@ -15,7 +15,7 @@ import type { Needs, UpgradeService } from './service.ts'
 import { upgradeName, upgrades } from './shared/kind.ts'
 
 /** Until the feature is configured or called, this loads no further code and starts no timer. */
-export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Promise<boolean> }>> {
+export async function start(node: Needs): Promise<Started> {
   const { localApi, mesh, directory, attribution, log } = node
   const { registry } = localApi
   const view = registry.view()
@@ -81,7 +81,6 @@ export async function start(node: Needs): Promise<Started<{ isUpgradeFinal(): Pr
     return obstacles?.length === 0
   }
   return {
-    gives: { isUpgradeFinal: async () => service?.isFinal() ?? false },
     risks: async () => ({ risks: (await awaitsConfirmation()) ? [upgradeUnconfirmed()] : [] }),
     runnables: [{ runsOn: 'leader', client, log, start: startTerm }],
     async stop() {
