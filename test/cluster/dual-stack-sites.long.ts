@@ -68,9 +68,9 @@ test('IPv6 takes the link where UDP is blocked, also after the agent was killed'
 
 test('a restored cluster is still dual stack, and so is a node that joins it', async () => {
   const snapshot = join(server(1).directory, 'snapshot')
-  await server(1).ask('snapshot', 'save', snapshot, '--plain')
+  await server(1).ask('backup', 'save', snapshot, '--plain')
   await Promise.all(job.servers.map(wipe))
-  await server(1).ask('snapshot', 'restore', snapshot, '--name', server(1).name)
+  await server(1).ask('backup', 'restore', snapshot, '--name', server(1).name)
   await startAnew(server(1))
   await startAnew(server(2), '--join', await server(1).token())
   // The node's number depends on which numbers are reserved for former members.

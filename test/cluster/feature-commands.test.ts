@@ -53,7 +53,7 @@ test('support-bundle redacts a Secret, a token and a webhook URL that reached th
 
 test.each([
   ['dashboard', 'dashboard close'],
-  ['page', 'page --close'],
+  ['dashboard', 'dashboard --close'],
 ])(
   'skein %s serves the dashboard until skein %s',
   async (open, close) => {
@@ -69,19 +69,19 @@ test.each([
 test('backup changes only the given part of the schedule, and takes, checks and saves snapshots', async () => {
   expect(await skein('backup schedule --every 6h')).toEqual({ every: '6h', keep: 7 })
   const [{ name }] = (await skein('backup take')).snapshots
-  expect((await skein('snapshot list')).snapshots).toMatchObject([{ name }])
+  expect((await skein('backup list')).snapshots).toMatchObject([{ name }])
   expect(await skein('backup check')).toMatchObject([{ name }])
   expect((await skein('backup schedule --keep 1 --prune')).snapshots).toMatchObject([{ name }])
   const file = join(server.directory, 'saved.snapshot')
   expect(await skein(`backup save ${file} --plain`)).toEqual({ file, sizeBytes: Bun.file(file).size, isSealed: false })
 }, 120_000)
 
-test("certificate adds and removes a domain of the cluster's CA, by the verbs and by their aliases", async () => {
+test("certificate adds and removes a domain of the cluster's CA", async () => {
   expect(await skein('certificate add-domain a.example.org')).toEqual({ domains: ['a.example.org'] })
-  expect(await skein('certificate allow b.example.org')).toEqual({ domains: ['a.example.org', 'b.example.org'] })
+  expect(await skein('certificate add-domain b.example.org')).toEqual({ domains: ['a.example.org', 'b.example.org'] })
   expect(await skein('certificate remove-domain a.example.org')).toEqual({ domains: ['b.example.org'] })
   expect((await skein('certificate trust')).domains).toContain('b.example.org')
-  expect(await skein('certificate disallow b.example.org')).toEqual({ domains: [] })
+  expect(await skein('certificate remove-domain b.example.org')).toEqual({ domains: [] })
   expect(await skein('certificate list')).toEqual({ issuers: [], certificates: [] })
   expect(await errorOf('certificate remove-issuer')).toContain('there is no issuer default')
 }, 120_000)

@@ -99,7 +99,7 @@ async function measureLease(cluster: SiteCluster, idle: Measurement): Promise<vo
 }
 
 function takeSnapshot(cluster: SiteCluster): Promise<string> {
-  return cluster.eventually('a snapshot is taken', () => cluster.servers[0]!.ask('snapshot', 'take'))
+  return cluster.eventually('a snapshot is taken', () => cluster.servers[0]!.ask('backup', 'take'))
 }
 
 /** The measurement lasts until the links that the snapshot opened have closed again. */

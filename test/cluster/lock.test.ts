@@ -88,7 +88,7 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
     for (const args of [
       ['uninstall', '--state'],
       ['node', 'list'],
-      ['snapshot', 'restore', a.kubeconfig],
+      ['backup', 'restore', a.kubeconfig],
     ])
       expect((await site.withKey(a, args)).stderr).toContain('encrypted and locked')
     await b.start()

@@ -21,7 +21,7 @@ describe('a single node whose state is missing', () => {
     await server.up()
     await server.kubectl(['create', 'configmap', 'precious'])
     await server.ask('images', 'import', makeImages(['busybox'])[0]!)
-    await server.ask('snapshot', 'take')
+    await server.ask('backup', 'take')
     await server.end('SIGTERM')
   }, limitMs)
 
@@ -105,7 +105,7 @@ describe('a single node whose state is missing', () => {
       writeFileSync(inData('images/notes.txt'), 'kept')
       const told = await server.uninstall('--state')
       const [keyring] = /\S+keyring-\w+\.json/.exec(told)!
-      const restored = await server.skein(['snapshot', 'restore', inData('snapshots'), '--recovery-key-file', keyring])
+      const restored = await server.skein(['backup', 'restore', inData('snapshots'), '--recovery-key-file', keyring])
       expect(restored).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(server.dataDirectory) })
       expect(restored.stderr).toContain('revoked after this backup')
       await server.up()

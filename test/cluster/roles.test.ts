@@ -91,7 +91,7 @@ test('a viewer sees the fleet, but no Secret or log, and changes nothing', async
 })
 
 test("a namespace's editor sees and backs up only that namespace, and replaces no older backup", async () => {
-  await server.ask('snapshot', 'schedule', '--keep', '1')
+  await server.ask('backup', 'schedule', '--keep', '1')
   await until('the log is found', async () => /^0 .* s1 db\/main started\n/.test(await skein('bob', 'logs db')))
   await expectOutputs('olga', { 'volumes backup shop/data': /^0 shop\/data backed up/m })
   await expectOutputs('bob', {

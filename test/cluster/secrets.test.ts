@@ -69,7 +69,7 @@ test('undo and the support bundle read encrypted Secrets', async () => {
 })
 
 test('new snapshots contain no Secret, and restore a cluster that encrypts', async () => {
-  await first.ask('snapshot', 'take')
+  await first.ask('backup', 'take')
   const folder = join(first.dataDirectory, 'snapshots')
   const key = parseRecoveryKey(readFileSync(recoveryKeyFile, 'utf8'))
   const names = readdirSync(folder)
@@ -80,7 +80,7 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
   expect(containsMarker(await unpacked(names[0]!), marker)).toBe(true)
   expect(containsMarker(await unpacked(names.at(-1)!), marker)).toBe(false)
   const saved = join(first.directory, 'saved')
-  await first.ask('snapshot', 'save', saved)
+  await first.ask('backup', 'save', saved)
   const decrypted = await unpacked(saved)
   expect([marker, 'unrelated'].map((text) => containsMarker(decrypted, text))).toEqual([false, true])
   expect(containsMarker(readFileSync(saved), 'unrelated')).toBe(false)
@@ -88,7 +88,7 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
   // A graceful stop would hand the vote to the other node, which is to lose its quorum.
   await first.end('SIGKILL')
   await first.uninstall('--state')
-  await first.ask('snapshot', 'restore', saved, '--recovery-key-file', recoveryKeyFile, '--name', 'first')
+  await first.ask('backup', 'restore', saved, '--recovery-key-file', recoveryKeyFile, '--name', 'first')
   await first.up()
   await create(first, 'restored')
   expect([await read(first, 'kept'), exposed(first)]).toEqual([`${marker}-kept`, []])

@@ -50,7 +50,7 @@ test("traffic is counted by purpose, and the total agrees with the router's", as
   // Nothing listens on this port, so the pull fails after a few packets.
   await run('pull', shop, '51.10.0.1:5000/missing:1', 'true')
   await until('the pull is counted', async () => (await bytesOf(shop))('images') > 0)
-  await hub.ask('snapshot', 'take')
+  await hub.ask('backup', 'take')
   await until('the copy of the snapshot is counted', async () => (await bytesOf(shop))('backups') > before('backups'))
   const after = await bytesOf(shop)
   const { bytes } = await readUplinkMeter(uplink)
@@ -70,7 +70,7 @@ test('a snapshot for another site passes through the limit of that site', async 
   }
   await until('the limit applies', async () => (await upload('skein_bulk_limit_bytes_per_second')) === 1e6)
   const before = await upload('skein_bulk_bytes_total')
-  await hub.ask('snapshot', 'take')
+  await hub.ask('backup', 'take')
   await until('the copy is sent', async () => (await upload('skein_bulk_bytes_total')) > before + 10_000)
   expect(await hub.ask('bandwidth', 'remove', '*')).toContain('no site has a limit')
 }, 300_000)

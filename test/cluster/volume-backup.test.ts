@@ -27,20 +27,20 @@ test('the recovery key and the destination bring back a pod with its data', asyn
   await server.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(claim('data'), pod) })
   await untilEqual('the pod runs', logs, 'empty\n')
 
-  await server.ask('snapshot', 'take')
-  expect(await server.ask('snapshot', 'schedule', '--volumes')).toContain(
+  await server.ask('backup', 'take')
+  expect(await server.ask('backup', 'schedule', '--volumes')).toContain(
     'volumes are backed up with each cluster backup',
   )
   const consistency = 'jsonpath={..annotations.skein\\.local/last-backup-consistency}'
   await untilEqual('the volume is backed up', () => server.kubectl(['get', 'pv', '-o', consistency]), 'consistent')
-  await server.ask('snapshot', 'take')
+  await server.ask('backup', 'take')
 
   await server.end('SIGTERM')
   await server.uninstall('--state')
   for (const lost of ['worker/storage', 'worker/backup', 'worker/logs', 'snapshots']) {
     rmSync(join(server.dataDirectory, lost), { recursive: true, force: true })
   }
-  await server.ask('snapshot', 'restore', destination, '--name', 's1', ...recoveryKey)
+  await server.ask('backup', 'restore', destination, '--name', 's1', ...recoveryKey)
   await server.start(['--snapshots', destination])
   await server.ready()
   // The pod reads the file only once, so it would print "empty" had it started before the restore.

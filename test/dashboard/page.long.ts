@@ -368,6 +368,6 @@ test("the page tells of its own node's end, is served again after the restart, a
   await visit.sees('the data may be out of date')
   await server.up()
   await visit.sees('Sign in to Skein')
-  await server.ask('page', '--close')
+  await server.ask('dashboard', '--close')
   await until('no page', async () => (await server.host.run(['curl', '-sk', visit.origin])).exitCode === 7)
 })

@@ -8,7 +8,7 @@ import { until } from '../lab/until.ts'
 export const phone = { viewport: { width: 375, height: 740 }, isMobile: true, hasTouch: true }
 
 export async function pageLink(server: Server, ...flags: string[]): Promise<string> {
-  return (JSON.parse(await server.ask('page', '--output', 'json', ...flags)) as OpenedDashboard).links[0]!
+  return (JSON.parse(await server.ask('dashboard', '--output', 'json', ...flags)) as OpenedDashboard).links[0]!
 }
 
 /** One person at the page, in a browser profile of their own. */

@@ -145,5 +145,5 @@ test('an upgrade reaches a cluster that has neither a pod network nor backups', 
   expect(await scene.checksums()).toEqual([await checksumOf(release)])
   await inject('')
   for (const server of cluster.servers) await server.ready()
-  expect(await node.ask('snapshot', 'list', '--output', 'json')).toContain(snapshot!.split(' ')[0]!)
+  expect(await node.ask('backup', 'list', '--output', 'json')).toContain(snapshot!.split(' ')[0]!)
 })

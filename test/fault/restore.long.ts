@@ -43,7 +43,7 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
 
   test('an informer of before goes on: it forgets what came after the snapshot, and hears what comes now', async () => {
     const place = ['--data-dir', server.dataDirectory]
-    const saved = await server.skein(['snapshot', 'save', file('snapshot'), ...place])
+    const saved = await server.skein(['backup', 'save', file('snapshot'), ...place])
     expect(saved.stderr).toBe('')
     await server.kubectl(['create', 'configmap', 'late'])
     await until('the informer hears it', async () => seen.at(-1) === names('late', 'one', 'two'))
@@ -52,7 +52,7 @@ describe('a cluster restored from a snapshot on a server that has nothing else',
 
     const keys = ['--recovery-key-file', file('recovery-key')]
     const name = ['--name', server.name]
-    const restored = await server.skein(['snapshot', 'restore', file('snapshot'), ...keys, ...name, ...place])
+    const restored = await server.skein(['backup', 'restore', file('snapshot'), ...keys, ...name, ...place])
     expect(restored.exitCode).toBe(0)
     await server.start()
     await server.ready()
@@ -103,9 +103,9 @@ describe('a restored cluster of three', () => {
     await first().ready()
     await first().writeKubeconfig()
     for (const name of ['one', 'two']) await first().kubectl(['create', 'configmap', name])
-    await first().ask('snapshot', 'save', snapshot, '--plain')
+    await first().ask('backup', 'save', snapshot, '--plain')
     await first().remove()
-    await first().ask('snapshot', 'restore', snapshot, '--name', first().name)
+    await first().ask('backup', 'restore', snapshot, '--name', first().name)
     await first().start()
     await first().ready()
     const others = servers.slice(1)
@@ -174,7 +174,7 @@ describe('a restored cluster of three', () => {
       'skein uninstall --state, which keeps volumes and images, then skein backup restore',
     )
     await server.remove()
-    await server.ask('snapshot', 'restore', join(server.directory, 'snapshot'), '--name', server.name)
+    await server.ask('backup', 'restore', join(server.directory, 'snapshot'), '--name', server.name)
     await server.start()
     await server.ready(120_000)
     await server.writeKubeconfig()

@@ -1,6 +1,6 @@
 /**
  * Gateway API's own tests: the profiles for HTTP, gRPC and TLS, with every feature that the class says it has.
- * SKEIN_GATEWAY_TEST=HTTPRouteWeight runs one; SKEIN_GATEWAY_DEFINITIONS=own keeps those of `skein ingress definitions`.
+ * SKEIN_GATEWAY_TEST=HTTPRouteWeight runs one; SKEIN_GATEWAY_DEFINITIONS=own keeps those of `skein ingress crds`.
  */
 import { afterAll, expect, test } from 'bun:test'
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
@@ -67,7 +67,7 @@ test(
         program: programs.echo,
       })
     await server.up()
-    await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('ingress', 'definitions') })
+    await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('ingress', 'crds') })
     if (process.env.SKEIN_GATEWAY_DEFINITIONS !== 'own')
       await server.kubectl(['apply', '--server-side', '--force-conflicts', '-f', programs.definitions])
     await server.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=150s'])

@@ -52,7 +52,7 @@ beforeAll(async () => {
   server = await lab.publicServer('s1', 1, { images: ['nginx'], flags: ['--dht', 'none'] })
   client = (await (await lab.segment()).publicHost('client', 20)).host
   await server.up()
-  await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('ingress', 'definitions') })
+  await server.kubectl(['apply', '-f', '-'], { stdin: await server.ask('ingress', 'crds') })
   await server.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=150s'])
   for (const version of [1, 2]) {
     await server.kubectl(['run', `web-${version}`, `--image=skein.local/nginx:${version}`, '--port=80', '--expose'])

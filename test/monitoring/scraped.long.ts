@@ -125,7 +125,7 @@ beforeAll(async () => {
   ;[inside, outside] = await Promise.all([startInside(), startOutside()])
   await mountCountedDisk()
   await apply(workload())
-  await s1.ask('snapshot', 'take')
+  await s1.ask('backup', 'take')
 })
 
 afterAll(async () => {
@@ -184,7 +184,7 @@ test('every query of every board is answered', async () => {
   await s1.kubectl(['create', 'ingress', 'till', '--rule=till.test/*=till:80'])
   const queries: string[] = []
   for (const name of grafanaDashboardNames) {
-    const board: ReturnType<typeof grafanaDashboard> = JSON.parse(await s1.ask('monitoring', 'board', name))
+    const board: ReturnType<typeof grafanaDashboard> = JSON.parse(await s1.ask('monitoring', 'dashboard', name))
     for (const { query } of board.templating.list.slice(1))
       queries.push(query.replace(/.*\((\w+), (\w+)\)/, '$1{$2!=""}'))
     for (const { targets } of board.panels)
@@ -295,7 +295,7 @@ test('two sites that cannot reach each other', async () => {
 })
 
 test('a voter that is gone; then the majority, and with it the snapshots; then all', async () => {
-  await s1.ask('snapshot', 'schedule', '--every', '15s')
+  await s1.ask('backup', 'schedule', '--every', '15s')
   await s3.end('SIGKILL')
   await firing('VotersMissing', 'NodeUnreachable')
   await s1.end('SIGKILL')

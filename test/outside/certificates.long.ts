@@ -134,7 +134,7 @@ test("a private name gets one of the cluster's own authority, which does not vou
 }, 600_000)
 
 test('a Gateway gets one too, where its definitions come later', async () => {
-  await asked.kubectl(['apply', '-f', '-'], { stdin: await asked.ask('ingress', 'definitions') })
+  await asked.kubectl(['apply', '-f', '-'], { stdin: await asked.ask('ingress', 'crds') })
   await asked.kubectl(['wait', '--for=condition=Established', 'crd', '--all', '--timeout=100s'])
   const annotations = { 'cert-manager.io/issuer': 'default', 'cert-manager.io/private-key-algorithm': 'RSA' }
   const listener = {

@@ -116,7 +116,7 @@ export async function snapshotFollows(sinceMs: number): Promise<void> {
 export async function restoreCluster(server: Server, from = bucket.url, key = recoveryKey): Promise<void> {
   admin = server
   const access = ['--snapshots-credentials', outside.path('credentials')]
-  await skein(`snapshot restore ${from} --take-over --name ${server.name}`, ...key, ...access)
+  await skein(`backup restore ${from} --take-over --name ${server.name}`, ...key, ...access)
   await server.up()
 }
 

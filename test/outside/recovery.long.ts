@@ -122,7 +122,7 @@ procedure("a dead server's local volume returns from the backup", async () => {
   await sell('lost')
   await servers.s2!.powerOff()
   await (await addServer('s3')).up(['--join', await admin.token()])
-  await skein('snapshot save', outside.path('before-move'))
+  await skein('backup save', outside.path('before-move'))
   await skein('node remove s2 --drain --force --timeout 1s')
   await eventually('the volume is restored', () => skein('volumes restore --lost --node s3'))
   await expectOrders()
@@ -170,7 +170,7 @@ let convertedMs: number
 procedure('a snapshot from before a conversion and a new PVC loses neither', async () => {
   await (await addServer('s5')).up(['--join', await admin.token()])
   await apply(storageClass('fast', { mode: 'copied', every: '5s' }))
-  await skein('snapshot save', outside.path('earlier'))
+  await skein('backup save', outside.path('earlier'))
   await skein('volumes convert default/db --class fast')
   await expectOrders()
   await sell()

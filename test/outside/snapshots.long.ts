@@ -22,9 +22,7 @@ let credentials: string
 
 const withCredentials = (text = credentials, name = 'asked') => ['--snapshots-credentials', outside.write(name, text)]
 const snapshot = async (server: Server, ...words: string[]): Promise<Listing> =>
-  JSON.parse(
-    (await server.skein(['snapshot', ...words, '--output', 'json', '--data-dir', server.dataDirectory])).stdout,
-  )
+  JSON.parse((await server.skein(['backup', ...words, '--output', 'json', '--data-dir', server.dataDirectory])).stdout)
 
 beforeAll(async () => {
   lab = await Lab.forTest('snap')
@@ -61,7 +59,7 @@ afterAll(async () => {
 
 test('they are taken by themselves, and as many as asked lie on three nodes and in each destination', async () => {
   const [first, second] = servers
-  await second.ask('snapshot', 'schedule', '--every', '10s', '--keep', '2')
+  await second.ask('backup', 'schedule', '--every', '10s', '--keep', '2')
   const seen = new Set<string>()
   await until(
     'three were taken',
@@ -71,7 +69,7 @@ test('they are taken by themselves, and as many as asked lie on three nodes and 
     },
     300_000,
   )
-  await second.ask('snapshot', 'schedule', '--every', '1d')
+  await second.ask('backup', 'schedule', '--every', '1d')
   // More than two parts of an upload.
   for (let at = 0; at < 12; at++) {
     await Bun.write(outside.path('noise'), randomBytes(1e6))
@@ -80,17 +78,17 @@ test('they are taken by themselves, and as many as asked lie on three nodes and 
   await snapshot(second, 'take')
   const everywhere = { nodes: ['s1', 's2', 's3'], destinations: [`s2:${outside.path('disk')}`, sftp, bucket] }
   expect(await snapshot(first, 'list')).toMatchObject({ snapshots: [everywhere, everywhere], problems: [] })
-  const checked = await servers[2].ask('snapshot', 'check')
+  const checked = await servers[2].ask('backup', 'check')
   expect(checked.trim().split('\n')).toHaveLength(3)
   const status = await first.ask('status')
   expect(status).toContain('last trial restore passed at')
   expect(await first.kubectl(['get', '--raw', '/metrics'])).toContain('skein_snapshot_copies 3')
-  console.log(await first.ask('snapshot', 'list'), checked, status)
+  console.log(await first.ask('backup', 'list'), checked, status)
 }, 900_000)
 
 test('a wrong key, server or folder is one sentence, and no secret is in a log', async () => {
   const refusal = (where: string, from = '', to = '') =>
-    messageOf(servers[0].ask('snapshot', 'list', where, ...withCredentials(credentials.replace(from, to))))
+    messageOf(servers[0].ask('backup', 'list', where, ...withCredentials(credentials.replace(from, to))))
   expect(await refusal(sftp, 'SHA256:', 'SHA256:x')).toContain('the server presented the host key SHA256:')
   expect(await refusal(sftp, 'user-key', 'host-key')).toContain('authentication failed for shop')
   expect(await refusal(`${sftp}/none`)).toContain('no such folder')
@@ -120,7 +118,7 @@ test('all servers are lost, and a fresh one restores the newest by one command',
   for (const source of [sftp, bucket, join(servers[0].dataDirectory, 'snapshots')]) {
     const beganMs = performance.now()
     const said = await fresh.ask(
-      'snapshot',
+      'backup',
       'restore',
       source,
       '--name',

@@ -37,7 +37,7 @@ test.each([
       expect(added).toContain('volumes are backed up too')
     }
     await lost.kubectl(['create', 'configmap', 'last', '--from-literal=word=kept'])
-    const taken = JSON.parse(await lost.ask('snapshot', 'take', '--output', 'json'))
+    const taken = JSON.parse(await lost.ask('backup', 'take', '--output', 'json'))
     expect(taken.problems).toEqual([])
     expect(taken.snapshots[0]).toMatchObject({ nodes: ['s1'], destinations: [url] })
     expect(readFileSync(join(lost.directory, 'agent.log'), 'utf8')).not.toContain('hush')
@@ -45,15 +45,15 @@ test.each([
 
     const fresh = await lab.publicServer('s2', 2, equipment)
     if (!isFlag) {
-      const undecided = fresh.ask('snapshot', 'restore', url, '--name', 's2', ...recoveryKey, ...access)
+      const undecided = fresh.ask('backup', 'restore', url, '--name', 's2', ...recoveryKey, ...access)
       expect(await messageOf(undecided)).toContain('add --take-over if it replaces the old cluster, or --practice')
     }
-    await fresh.ask('snapshot', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
+    await fresh.ask('backup', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
     await fresh.up()
     expect(await fresh.kubectl(['get', 'configmap', 'last', '-o', 'jsonpath={.data.word}'])).toBe('kept')
-    const practised = JSON.parse(await fresh.ask('snapshot', 'take', '--output', 'json'))
+    const practised = JSON.parse(await fresh.ask('backup', 'take', '--output', 'json'))
     expect(practised.snapshots[0].destinations).toEqual([])
-    expect(await fresh.ask('snapshot', 'list', url, ...access)).not.toContain(practised.snapshots[0].name)
+    expect(await fresh.ask('backup', 'list', url, ...access)).not.toContain(practised.snapshots[0].name)
     if (!isFlag) expect(await fresh.ask('backup', 'settings')).toContain(`${url} secret=skein-backup-`)
   },
   600_000,

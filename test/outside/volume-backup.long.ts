@@ -115,11 +115,11 @@ test('databases under load survive the loss of all servers', async () => {
   expect(second!.backup!.uploadedBytes!).toBeGreaterThan(20_000)
   expect(second!.backup!.uploadedBytes!).toBeLessThan(first!.backup!.uploadedBytes! * 0.6)
   expect(await s1.kubectl(['get', 'pods', '-o', 'jsonpath={..restartCount}'])).toBe('0 0')
-  await s1.ask('snapshot', 'take')
+  await s1.ask('backup', 'take')
   await Promise.all([s1.powerOff(), s2.powerOff()])
 
   const s3 = await lab.publicServer('s3', 3, equipment)
-  await s3.ask('snapshot', 'restore', destination, '--name', 's3', ...recoveryKey)
+  await s3.ask('backup', 'restore', destination, '--name', 's3', ...recoveryKey)
   await up(s3, ['--snapshots', destination])
   for (const lost of ['s1', 's2']) await s3.ask('node', 'remove', lost, '--drain', '--force')
   await until('the loss is reported', async () => JSON.stringify(await s3.status()).includes('volume-node-lost'))
@@ -154,7 +154,7 @@ test('SFTP and S3 store, prune and restore a volume', async () => {
     ...workload('files', 'head -c 9000000 /dev/urandom >/data/file; echo written; exec sleep 3600', 's1'),
   )
   await untilLogged(s1, 'files', 'written')
-  await s1.ask('snapshot', 'schedule', '--keep', '1', '--volume-rate', '5M')
+  await s1.ask('backup', 'schedule', '--keep', '1', '--volume-rate', '5M')
   for (let round = 0; round < 2; round++) await volume(s1, 'backup')
   const { backups } = JSON.parse(await s1.ask('volume', 'backups', 'default/files', '--output', 'json'))
   expect(backups).toHaveLength(2)

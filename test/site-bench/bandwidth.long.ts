@@ -53,7 +53,7 @@ function report(name: string, samples: Sample[], direction: 'down' | 'up'): numb
 async function measure(name: string, cluster: SiteCluster, outside: OutsideHost): Promise<number[]> {
   const hub = cluster.servers[0]!
   const sampling = sampleUntil(cluster, `${outside.address}:8333`, (sentBytes) => sentBytes >= 1.05 * snapshotBytes)
-  const taken = await hub.skein(['snapshot', 'take', '--data-dir', hub.dataDirectory], { timeoutMs: 600_000 })
+  const taken = await hub.skein(['backup', 'take', '--data-dir', hub.dataDirectory], { timeoutMs: 600_000 })
   expect(taken.exitCode).toBe(0)
   return [report(name, await sampling, 'down'), report(name, await sampling, 'up')]
 }

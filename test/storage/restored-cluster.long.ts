@@ -21,7 +21,7 @@ test('later writes, snapshots and volumes survive the restore', async () => {
   await create(n1, sizedClaim('data', '32Mi'))
   await append('a', 'data', n1)
   const [file, key] = [join(n1.directory, 'snapshot'), join(n1.directory, 'key')]
-  await n1.ask('snapshot', 'save', '--plain', file)
+  await n1.ask('backup', 'save', '--plain', file)
   await copyFile(join(n1.dataDirectory, 'identity/keyring.json'), key)
 
   await append('b', 'data', n2)
@@ -41,7 +41,7 @@ test('later writes, snapshots and volumes survive the restore', async () => {
     await server.end('SIGTERM')
     await server.uninstall('--state')
   }
-  await n1.ask('snapshot', 'restore', file, '--recovery-key-file', key, '--name', n1.name)
+  await n1.ask('backup', 'restore', file, '--recovery-key-file', key, '--name', n1.name)
   await n1.up()
   await until('the epoch on disk wins', async () => (await volumeOf('data')).status.primary === n2.name)
   await n2.start(['--join', await n1.token()])

@@ -193,7 +193,7 @@ test('backups follow the primary, and survive the loss of all servers', async ()
   expect((await backUp(s1)).uploadedBytes).toBeLessThan(first.uploadedBytes / 2)
   expect(await refusal(s1, 'restore', 'default/db')).toContain('not lost')
   const logs = `/var/log/pods/default_db-0_${await get(s1, 'pod/db-0', '.metadata.uid')}`
-  await s1.ask('snapshot', 'take')
+  await s1.ask('backup', 'take')
   await Promise.all([s1.powerOff(), s2.powerOff()])
   // The lab's servers share /var/log, where the restored pod would continue its old log.
   rmSync(logs, { recursive: true })
@@ -206,7 +206,7 @@ test('backups follow the primary, and survive the loss of all servers', async ()
     const server = await newServer(number)
     const own = `${destination}-${number}`
     cpSync(destination, own, { recursive: true })
-    await server.ask('snapshot', 'restore', own, '--name', name, ...key)
+    await server.ask('backup', 'restore', own, '--name', name, ...key)
     await up(server, '--name', name, '--snapshots', own)
     for (const lost of name === 's3' ? ['s1', 's2'] : ['s1'])
       await server.ask('node', 'remove', lost, '--drain', '--force')

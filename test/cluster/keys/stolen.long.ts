@@ -19,7 +19,7 @@ let [s1, s2, stolen, away, spare] = [] as unknown as [Server, Server, Server, Se
 let [ca, joinToken, oldSnapshot, recoveryKey] = ['', '', '', '']
 
 async function takeSnapshot(): Promise<string> {
-  await s1.ask('snapshot', 'take')
+  await s1.ask('backup', 'take')
   const folder = join(s1.dataDirectory, 'snapshots')
   const names = readdirSync(folder).filter((name) => name.endsWith('.snapshot'))
   const newest = names.sort((a, b) => a.slice(15).localeCompare(b.slice(15))).at(-1)!
@@ -124,7 +124,7 @@ test('a node that was away gets the keys when it is admitted', async () => {
 test('the copy opens no new snapshot, and both old and new snapshots restore', async () => {
   const snapshot = await takeSnapshot()
   const restore = (file: string, key: string, into = join(spare.directory, crypto.randomUUID().slice(0, 4))) =>
-    spare.skein(['snapshot', 'restore', file, '--recovery-key-file', key, '--name', 'spare', '--data-dir', into])
+    spare.skein(['backup', 'restore', file, '--recovery-key-file', key, '--name', 'spare', '--data-dir', into])
   expect((await restore(snapshot, keyringPath(stolen))).stderr).toContain('after a key rotation')
   expect(await restore(oldSnapshot, keyringPath(s1))).toMatchObject({ exitCode: 0 })
   for (const server of [s1, s2, away]) await server.powerOff()

@@ -53,9 +53,9 @@ test('a laptop finds the cluster', async () => {
 })
 
 test('a new server keeps the choice of a snapshot, and the former members find it', async () => {
-  await office.ask('snapshot', 'save', fileOf('snapshot'))
+  await office.ask('backup', 'save', fileOf('snapshot'))
   await office.powerOff()
-  await spare.ask('snapshot', 'restore', fileOf('snapshot'), ...keyFlags(), '--name', spare.name)
+  await spare.ask('backup', 'restore', fileOf('snapshot'), ...keyFlags(), '--name', spare.name)
   expect(await storedDht(spare)).toBe(cluster.dht.bootstrap)
   await spare.up()
   expect(parseToken(await spare.token()).dht).toBe(cluster.dht.bootstrap)

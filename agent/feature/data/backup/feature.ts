@@ -9,7 +9,6 @@ export const backup = defineFeature({
   commands: [
     {
       name: 'backup',
-      aliases: ['snapshot'],
       summary: 'back up the cluster, and restore it on a fresh server',
       load: () => import('./command.ts'),
     },
