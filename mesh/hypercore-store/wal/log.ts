@@ -57,7 +57,7 @@ export class Log {
   #writing: CommitGroup | undefined
   #written: { segment: number; offset: number }
   readonly #spare: CommitGroup[] = []
-  /** Buffers that the thread knows, by the number it knows them by: to post one takes Bun 1.4.5 half a millisecond. */
+  /** Buffers that the thread knows, by the number it knows them by. */
   readonly #shared = new Map<SharedArrayBuffer, number>()
   #nextShared = 1
   #hintTimer: ReturnType<typeof setTimeout> | undefined

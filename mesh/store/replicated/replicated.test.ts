@@ -46,7 +46,6 @@ for (const level of [1, compactStorageLevel])
     }
   })
 
-// Bun 1.4.5: `await expect(promise).rejects` runs a loop of its own in which no message of a Worker arrives: it hangs.
 test('after a restart everything is there: values, revisions, history, the ids seen', async () => {
   const directory = mkdtempSync(join(root, 'restart-'))
   const first = await open(directory)
