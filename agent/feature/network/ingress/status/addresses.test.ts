@@ -27,7 +27,7 @@ test('the last report of a proxy that is down does not count', () => {
 
 test('a pool address among edge nodes serves only their namespaces', () => {
   const annotations = {
-    'skein.local/capabilities': 'load-balancer=ok',
+    'skein.local/capabilities': 'ingress=ok,load-balancer=ok',
     'skein.local/networks': '10.0.0.0/24',
     'skein.local/ingress-namespaces': 'shop',
   }

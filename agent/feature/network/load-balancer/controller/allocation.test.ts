@@ -139,7 +139,7 @@ test('advertisements choose nodes, their weights and devices', () => {
 test.each<[string, string | undefined, string, string]>([
   ['load-balancer=ok', '10.0.0.0/24', 'True', 'announced'],
   ['load-balancer=failed', '10.0.0.0/24', 'True', 'the feature load-balancer is down on till'],
-  ['', undefined, 'True', 'the edge node till needs an upgrade'],
+  ['', undefined, 'True', 'the edge node till is starting'],
   ['load-balancer=ok', undefined, 'Unknown', 'no node is on its network'],
 ])('an edge node with %p, the networks %p and Ready=%s: %s', (text, networks, status, expected) => {
   const annotations = { 'skein.local/capabilities': text, ...(networks && { 'skein.local/networks': networks }) }
