@@ -152,14 +152,6 @@ export class Membership {
     return this.#record<MemberAddresses>(stateKeys.addressesOf(key))?.finding
   }
 
-  /**
-   * Whether no member runs a release that needs every link open and its Lease written. A member that has not announced
-   * its addresses yet does not count.
-   */
-  get isQuiet(): boolean {
-    return this.#records<MemberAddresses>(stateKeys.addresses).every(({ finding }) => finding?.isQuiet === true)
-  }
-
   /** Full peers and edge nodes that the leader has not seen for a while; see `Absence`. */
   get gone(): PeerKey[] {
     return [...this.#entries.keys()]

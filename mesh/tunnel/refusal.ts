@@ -1,7 +1,7 @@
 /** A tunnel is refused with a text and no code. Peers of all releases send this ending, so it is wire format: do not reword it. */
 const unknownPurposeSuffix = ' are not served here'
 
-/** The peer serves no tunnels of this purpose, usually because it runs an earlier release. */
+/** The peer serves no tunnels of this purpose, because it is still starting, its feature has failed, or it runs another release. */
 export class UnknownPurposeError extends Error {}
 
 export const encodeUnknownPurpose = (purpose: string): string =>

@@ -3,7 +3,7 @@ import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
 /** On an unreachable or fenced Node: `GivenUpPods` as JSON. Every node resets the connections of these pods. */
 export const givenUpPodsAnnotation = 'skein.local/given-up-pods'
 
-/** A leader of an earlier release does not remove the annotation, so it names the outage that it belongs to. */
+/** The annotation names the outage that it belongs to, because an earlier release may have left it behind. */
 export interface GivenUpPods {
   /** `unreachableSince` of the Node. */
   unreachableSince?: string | undefined

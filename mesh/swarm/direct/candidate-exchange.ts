@@ -26,7 +26,7 @@ export interface HomeExchange {
 
 /**
  * HyperDHT's handshake with candidates in the field `addresses6`, which HyperDHT encrypts and carries but never
- * uses. Stock nodes forward it unchanged, and earlier releases ignore it. IPv4 candidates are IPv4-mapped addresses.
+ * uses. Stock nodes forward it unchanged. IPv4 candidates are IPv4-mapped addresses.
  */
 export class CandidateHandshake extends NoiseWrap {
   readonly #exchange: CandidateExchange

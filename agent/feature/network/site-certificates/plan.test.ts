@@ -131,7 +131,7 @@ test.each([
   expect(nextStep(wish, undefined, { issuers: [issuer], policy, nowMs: 0 })).toMatchObject({ kind })
 })
 
-test('an issuer for some namespaces hides its key from releases that would ignore the restriction', () => {
+test('an issuer for some namespaces stores its key under another name', () => {
   const { metadata, stringData = {} } = issuerSecretOf({ ...issuers[0]!, accountKey: 'key', namespaces: ['shop'] })
   expect(stringData['account.key']).toBeUndefined()
   const data = Object.fromEntries(Object.entries(stringData).map(([key, value]) => [key, btoa(value)]))
