@@ -1,7 +1,4 @@
-/**
- * What a promise is refused with. `expect(promise).rejects` hangs in Bun 1.4.5 where the answer has to come from a
- * Worker.
- */
+/** What a promise is rejected with. */
 export function failureOf(promise: Promise<unknown>): Promise<Error> {
   return promise.then(
     () => new Error('nothing was refused'),

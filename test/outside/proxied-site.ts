@@ -59,7 +59,7 @@ export class ProxiedSite {
   }
 
   async expectBackup(url: string): Promise<void> {
-    const { snapshots } = JSON.parse(await this.shop.ask('snapshot', 'take', '--output', 'json'))
+    const { snapshots } = JSON.parse(await this.shop.ask('backup', 'take', '--output', 'json'))
     expect(snapshots[0].destinations).toContain(url)
     expect(readFileSync(join(this.shop.directory, 'agent.log'), 'utf8')).not.toContain('hush')
   }

@@ -64,16 +64,11 @@ export const longGate: readonly GatePart[] = [
     ],
   },
   {
-    name: 'upgrade',
-    allowedMinutes: 10,
-    width: 1,
-    steps: [longStep('agent/feature/operations/upgrade/rollout/last-release')],
-  },
-  {
-    name: 'recovery',
-    allowedMinutes: 24,
+    name: 'upgrade-recovery',
+    allowedMinutes: 34,
     width: 2,
     steps: [
+      longStep('agent/feature/operations/upgrade/rollout/last-release'),
       longStep('test/outside/recovery'),
       longStep('test/fault/restore'),
       longStep('test/storage/restored-cluster'),

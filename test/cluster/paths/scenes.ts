@@ -120,7 +120,7 @@ export async function idleTraffic(minutes: number, churnSeconds: number): Promis
   await using cluster = await InternetCluster.open('idle-dht')
   const { site } = await formThree(cluster)
   // Otherwise the first daily snapshot falls into this hour, and would count 24 times.
-  await site.server.ask('snapshot', 'take')
+  await site.server.ask('backup', 'take')
   await Bun.sleep(Math.min(120, minutes * 30) * 1000)
   for (const { uplink } of cluster.sites) await resetUplinkMeter(uplink)
   const startMs = performance.now()
