@@ -52,7 +52,7 @@ test('a step sets only variables that its test reads', () => {
 })
 
 test('parts and steps are chosen by name', () => {
-  expect(namesOf(selectParts(gate, ['upgrade', 'ci']))).toEqual(['ci', 'upgrade'])
+  expect(namesOf(selectParts(gate, ['upgrade-recovery', 'ci']))).toEqual(['ci', 'upgrade-recovery'])
   expect(namesOf(selectParts(gate, ['test/fault/restore'])[0]!.steps)).toEqual(['test/fault/restore'])
   expect(() => selectParts(gate, ['ci', 'nonsense'])).toThrow('no part or step nonsense')
 })
