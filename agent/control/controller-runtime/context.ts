@@ -22,7 +22,6 @@ export interface ControlContext {
   heard: () => HeardNodes
   /** Whether this edge node has just failed a full peer's probe, and no other peer hears it. */
   hasFailedProbe?: (node: string) => boolean
-  readyForCustomObjects?: unknown
   /** Present on the branch of a cut-off site, where only the Deployments of autonomous namespaces are managed. */
   branch?: { site: string }
   /** Absent: no site has a log. */
