@@ -89,7 +89,7 @@ describe('dist/skein, copied alone into an empty directory', () => {
       expect(findings.find((finding) => finding.item === item)).toMatchObject({ item, state: 'ok' })
     }
     expect(findings.find(({ item }) => item === 'containerd')!.found).toContain('2.3.')
-    expect(findings.find(({ item }) => item === 'runc')!.found).toContain('1.5.')
+    expect(findings.find(({ item }) => item === 'runc')!.found).toContain('1.6.')
     for (const item of ['kernel', 'cgroups', 'overlayfs', 'nftables', 'tun', 'CAP_SYS_RESOURCE']) {
       const finding = findings.find((candidate) => candidate.item === item)!
       expect(finding.cost === '').toBe(finding.state === 'ok')
