@@ -7,7 +7,6 @@ import { situations } from './situations.ts'
 
 const common: Record<string, Scene> = { ...situations, ...races }
 const unchanged = [
-  'power-cut',
   'pulled-cable',
   'agent-fails',
   'standby-dies',
@@ -22,6 +21,9 @@ const unchanged = [
 
 const scenes: Record<string, Scene> = {
   ...Object.fromEntries(unchanged.map((name) => [name, common[name]!])),
+  'power-cut': { ...situations['power-cut'], result: { copied: 'fails over' } },
+  /** A mirror waits for the verdict here. If the link fails late, that takes up to 2 s longer than the predicted `reactionMs`. */
+  'power-cut-of-mirror': { ...situations['power-cut'], result: { mirrored: 'moves' }, isPredicted: false },
   'blackout-both-boot': { ...situations['blackout-both-boot'], result: 'pauses' },
   firewall: { ...races.firewall, result: { copied: 'continues' } },
   'isolated-guard-hangs': {
