@@ -25,7 +25,7 @@ import { manualPage } from './manual-page.ts'
 
 const root = join(import.meta.dir, '../..')
 const maintainer = 'The Skein contributors <contributors@skein.invalid>'
-/** For dpkg, 0.4.0-dev is a revision of 0.4.0 and thus newer, whereas 0.4.0~dev is older. */
+/** For dpkg, 1.0.0-dev is a revision of 1.0.0 and thus newer, whereas 1.0.0~dev is older. */
 const debianVersion = version.replaceAll('-', '~')
 const maintainerScripts = ['preinst', 'postinst', 'prerm', 'postrm']
 

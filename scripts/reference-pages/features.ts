@@ -18,7 +18,7 @@ export function featuresPage(): string[] {
     '## Capabilities',
     `Each node publishes the state of these features in the annotation ${code(capabilitiesAnnotation)} of its Node:\n${capabilities.map((name) => code(name)).join(', ')}.`,
     'The state is `ok` or `failed`. A feature that does not run in the role of the node is absent. Pools, volume backups, the scheduler,\n' +
-      '`skein ingress list` and `skein site check` read the annotation. A node of release 0.3.0 publishes nothing, and is judged by its role.\n' +
+      '`skein ingress list` and `skein site check` read the annotation.\n' +
       'An edge node cannot claim a feature that only full peers run.',
   ]
 }

@@ -118,7 +118,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/former-addresses', 'Service', 'The pool addresses that an undo returns to it. It is removed after the next allocation.'],
     ['skein.local/installed', 'ConfigMap `skein-cluster-objects`', "The digest of its SiteStack's cluster-scoped objects, once they are installed."],
     ['skein.local/config-digest', 'Pod', "A digest of the SiteStack's ConfigMaps and Secrets with which it was created."],
-    ['skein.local/config-restored', 'Namespace', 'Written by release 0.5.0. Removing it restarts the pods of its SiteStack at the next rollout.'],
+    ['skein.local/config-restored', 'Namespace', 'Written by an earlier release. Removing it restarts the pods of its SiteStack at the next rollout.'],
     ['skein.local/restored-objects', 'Namespace', 'When its SiteStack last undid a change by hand, for each ConfigMap and Secret.'],
     ['skein.local/job-state', 'Job', '`outdated`: its SiteStack is about to replace it. `finished`: it is suspended, because the same Job has already run.'],
     ['skein.local/volume-sizes', 'StatefulSet', 'The sizes to which its SiteStack grows the PVCs of its volume templates.'],

@@ -18,7 +18,7 @@ const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file 
 
 /** Names of things other than ConfigMaps and Secrets that a node stores or reads in a fixed namespace. */
 const otherNames =
-  /^skein-(addresses|boards|check|cluster-objects|credential-provider|digest|feature-views|forward-|guard|ingress-|witness|monitoring|page|proxy|responder|rules|sign-in|sites|stack-?|support-|connect-?|command|namespace|session)$/
+  /^skein-(addresses|boards|check|cluster-objects|credential-provider|digest|feature-views|forward-|guard|ingress-|witness|monitoring|page|proxy|responder|rules|sign-in|sites|stack-?|support-|connect-?|command|namespace|session|snapshots|volume-backups)$/
 
 test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
   const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))
@@ -28,7 +28,7 @@ test("each name that begins with skein- is declared in a manifest's state, or li
   expect(used.filter(({ name }) => !names.includes(name) && !otherNames.test(name))).toEqual([])
 })
 
-test("each declaration of keys, CRDs and levels is listed in a manifest's state", () => {
+test("each declaration of keys and CRDs is listed in a manifest's state", () => {
   const inSource = (pattern: RegExp) => matches(pattern).length
   expect(declared.storeKeys).toHaveLength(inSource(/kind: 'keys',\s+prefix/g))
   expect(declared.crds).toHaveLength(inSource(/kind: 'crds',/g))
@@ -59,7 +59,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'BGPPeer 1 533f33e8',
     'HelmChart 2 0aa7fd31',
     'IPAddressPool 1 08fb58ca',
-    'Site 6 27aa5cc1',
+    'Site 7 e7a9cca8',
     'SiteDeployment 2 0b5018d3',
     'SiteStack 2 43940828',
     'Upgrade 2 d5b84bbd',

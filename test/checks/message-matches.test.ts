@@ -80,7 +80,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/worker/stats/usage.ts': [1, '/proc/stat'],
   'api/schema/cron/schedule.ts': [1, 'cron syntax'],
   'api/schema/warning/ingress-access.ts': [1, 'ModSecurity syntax'],
-  'api/server/tls/early-headers.ts': [1, 'an HTTP header'],
 }
 
 test('no decision depends on the wording of a message: use a code, an error class or a field', () => {

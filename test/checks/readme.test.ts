@@ -46,9 +46,20 @@ test('a command line that makes no sense is noticed', async () => {
   expect(await complaint(['retsart'])).toContain('unknown command')
 })
 
+const goneNames = /^#+ Names that are gone\n[\s\S]*?(?=^#)/m
+
+test('each command that the changelog lists as gone gives a usage error', async () => {
+  const [section] = readSource('CHANGELOG.md').match(goneNames)!
+  const commands = [...section.matchAll(/^\| `skein ([^`]+)`/gm)].map(([, words]) => words!)
+  expect(commands).toContain('snapshot')
+  for (const words of commands) expect([words, await complaint(words.split(' '))]).not.toEqual([words, ''])
+})
+
 test.each(documents)('flags and commands in the text of %s exist', async (document) => {
   const program = await declaredProgram()
-  const text = readSource(document).replace(/```[\s\S]*?```/g, '')
+  const text = readSource(document)
+    .replace(goneNames, '')
+    .replace(/```[\s\S]*?```/g, '')
   for (const [, span = ''] of text.matchAll(/`(skein [^`]+)`/g)) {
     const [, name = '', ...words] = span.split(/\s+/)
     if (name === 'help') continue

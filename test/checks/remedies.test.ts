@@ -37,8 +37,7 @@ const humanConditions = [
 ]
 
 /** These get their remedies from other files. This check sees only those of skein site check. */
-const unread =
-  `autonomy-blocked cgroup-controller-missing firewall-refuses-ports host-firewall option-ignored outside-dns
+const unread = `cgroup-controller-missing firewall-refuses-ports host-firewall option-ignored outside-dns
   protection-unmet standby-not-ready zone-loss`.split(/\s+/)
 
 test('the remedies are found in the source', async () => {

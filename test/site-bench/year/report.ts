@@ -19,7 +19,7 @@ import { kinds } from './application.ts'
 export interface Side {
   name: string
   events: PlayedEvent[]
-  /** What the cluster has recorded. Release 0.5.0 has no record. */
+  /** What the cluster has recorded. */
   availability?: AvailabilityReport
 }
 
