@@ -107,7 +107,7 @@ test('from one of three voters the cluster goes on alone, with all that was ackn
   expect(existsSync(directory.ancestry)).toBe(false)
   expect(recovered.keyring.operations.generation).toBe(2)
   expect(await openKeyring(directory.keyring, 'home', 0)).toEqual(recovered.keyring)
-  expect(await readAssignment(directory.assignment)).toEqual({ ...assignment, isFounder: true })
+  expect(await readAssignment(directory.assignment)).toEqual({ ...assignment, isFounder: true, featureLevel: 1 })
   expect(await recover()).toBeUndefined()
 
   const { store, close } = await openAlone(2)

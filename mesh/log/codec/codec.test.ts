@@ -6,7 +6,7 @@ import { decodeCommand, encodeCommand } from '../operations/command-codec.ts'
 import { decodeEntry, dropEncoding, encodeEntry } from '../raft-log/entry-codec.ts'
 import { decodeLogHeader } from '../raft-log/header-block.ts'
 import { Damaged } from './damaged.ts'
-import { commonFeatureLevel, knownFeatureLevel, UpgradeNeeded } from './feature-level.ts'
+import { knownFeatureLevel, UpgradeNeeded } from './feature-level.ts'
 import { decodeMessage, encodeMessage } from './message-codec.ts'
 
 const random = new Random(Number(process.env.SEED ?? 1))
@@ -149,12 +149,6 @@ test('what a newer build wrote is answered with "upgrade this node"', () => {
     expect(decode).toThrow(UpgradeNeeded)
     expect(decode).toThrow('upgrade this node')
   }
-})
-
-test('the common feature level is the lowest, and none while a member is silent', () => {
-  expect(commonFeatureLevel([3, 2, 5])).toBe(2)
-  expect(commonFeatureLevel([3, undefined])).toBe(0)
-  expect(commonFeatureLevel([])).toBe(0)
 })
 
 test('damaged bytes give one coded error and nothing else', () => {

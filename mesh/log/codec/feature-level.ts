@@ -24,8 +24,3 @@ export class UpgradeNeeded extends Error {
 export function assertKnownLevel(what: string, level: number, knownLevel = knownFeatureLevel): void {
   if (level > knownLevel) throw new UpgradeNeeded(what, level, knownLevel)
 }
-
-/** The level that all of these members know; 0 when one has not announced any. */
-export function commonFeatureLevel(announced: readonly (number | undefined)[]): number {
-  return announced.length === 0 ? 0 : Math.min(...announced.map((level) => level ?? 0))
-}
