@@ -1,4 +1,4 @@
-/** Encryption of Secrets on real nodes. */
+/** Encryption of Secrets on real nodes, in a cluster that release 0.6.0 created without it. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -6,25 +6,29 @@ import { decryptSnapshot } from '../../agent/feature/data/backup/archive/encrypt
 import { loadRedactor } from '../../agent/feature/operations/support-bundle/known-secrets.ts'
 import { dataDirectoryAt } from '../../agent/framework/data-directory.ts'
 import { parseRecoveryKey } from '../../mesh/identity/recovery-key.ts'
+import { Recording } from '../fixtures/releases/recording.ts'
 import { Lab } from '../lab/lab.ts'
 import { containsMarker, filesWithMarker } from '../lab/marker-search.ts'
+import { expectEncryptedSecrets } from '../lab/migrated.ts'
 import type { Server } from '../lab/server.ts'
 
 setDefaultTimeout(300_000)
 
-const marker = 'marker-of-a-secret-value'
-const equipment = { flags: ['--dht', 'none'], images: [] }
+const recording = new Recording('0.6.0-level-3')
+const recoveryKeyFile = recording.path('recovery-key')
+/** The value of the recorded Secret. */
+const marker = 'correct horse'
+const equipment = { flags: ['--dht', 'none', '--history-maxage', '3650'], images: [] }
 let lab: Lab
 let first: Server
 let second: Server
-let recoveryKeyFile: string
 
 beforeAll(async () => {
   lab = await Lab.forTest('secrets')
-  first = await lab.publicServer('first', 1, equipment)
+  const prepare = ({ dataDirectory }: Server) => recording.unpack(dataDirectory)
+  first = await lab.publicServer(Recording.nodeName, 1, { ...equipment, prepare })
   second = await lab.publicServer('second', 2, equipment)
-  recoveryKeyFile = join(first.directory, 'recovery-key')
-  await first.up(['--disable-secrets-encryption', '--recovery-key-file', recoveryKeyFile])
+  await first.up()
   await second.up(['--join', await first.token()])
 })
 afterAll(() => lab?.close())
@@ -35,16 +39,14 @@ const read = async (server: Server, name: string) =>
   atob(await server.kubectl(['get', 'secret', name, '-o', 'jsonpath={.data.pin}']))
 const exposed = ({ dataDirectory }: Server) =>
   ['operations', 'view', 'audit'].flatMap((folder) => filesWithMarker(join(dataDirectory, folder), marker))
-const metricsOf = (server: Server) => server.kubectl(['get', '--raw', '/metrics'])
 
-test('one command encrypts the Secrets of an existing cluster, and another erases their past', async () => {
-  for (const name of ['kept', 'deleted']) await create(first, name)
-  await first.kubectl(['delete', 'secret', 'deleted'])
+test('the stored Secrets are encrypted automatically, and one command erases their past', async () => {
+  await create(first, 'kept')
   await first.kubectl(['create', 'configmap', 'unrelated'])
-  expect(await first.ask('secrets', 'status')).toContain('not encrypted')
-  expect(await second.ask('secrets', 'encrypt')).toMatch(/Took backup.*are encrypted with key 1.*--forget-history/s)
+  await expectEncryptedSecrets(first)
+  expect(await second.ask('secrets', 'encrypt')).toMatch(/are encrypted with key 1.*--forget-history/s)
   for (const server of [first, second]) expect(exposed(server)).not.toEqual([])
-  expect(await second.ask('secrets', 'encrypt', '--forget-history')).toContain('is erased on: first, second')
+  expect(await second.ask('secrets', 'encrypt', '--forget-history')).toContain('is erased on: second, server-1')
   await create(second, 'later')
   for (const server of [first, second]) {
     expect(await read(server, 'kept')).toBe(`${marker}-kept`)
@@ -77,7 +79,7 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
     .sort()
   const unpacked = async (name: string) =>
     Buffer.concat(await Array.fromAsync(decryptSnapshot(Bun.file(resolve(folder, name)).stream(), key)))
-  expect(containsMarker(await unpacked(names[0]!), marker)).toBe(true)
+  expect(containsMarker(await unpacked(recording.path('backup.snapshot')), marker)).toBe(true)
   expect(containsMarker(await unpacked(names.at(-1)!), marker)).toBe(false)
   const saved = join(first.directory, 'saved')
   await first.ask('backup', 'save', saved)
@@ -88,9 +90,8 @@ test('new snapshots contain no Secret, and restore a cluster that encrypts', asy
   // A graceful stop would hand the vote to the other node, which is to lose its quorum.
   await first.end('SIGKILL')
   await first.uninstall('--state')
-  await first.ask('backup', 'restore', saved, '--recovery-key-file', recoveryKeyFile, '--name', 'first')
+  await first.ask('backup', 'restore', saved, '--recovery-key-file', recoveryKeyFile, '--name', first.name)
   await first.up()
   await create(first, 'restored')
   expect([await read(first, 'kept'), exposed(first)]).toEqual([`${marker}-kept`, []])
-  expect(await metricsOf(first)).toContain('skein_feature_level 6')
 })
