@@ -187,6 +187,8 @@ async function compile(
         target: `bun-${target}`,
         executablePath: bunRuntime(target),
         outfile: fresh,
+        // Removes Bun's own commands, such as the package manager and the test runner: 70 MB. All APIs and the JIT stay.
+        trim: true,
         // The executable must not take settings from the directory it is started in.
         autoloadDotenv: false,
         autoloadBunfig: false,

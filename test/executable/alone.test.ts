@@ -6,8 +6,8 @@ import { goPins } from '../../scripts/payload/go-pins.ts'
 import { packagePins } from '../../scripts/payload/packages.ts'
 import { type Ended, executable, makeScratch, root, run } from './built.ts'
 
-/** Bun alone has 159 MB. */
-const largestExecutableBytes = 283_000_000
+/** Bun alone has 87 MB without its commands. */
+const largestExecutableBytes = 215_000_000
 /** Some 100 MB as a stream; with the unpacked payload in memory there would be 99 MB more. */
 const largestUnpackingRssBytes = 150_000_000
 
