@@ -157,8 +157,10 @@ async function compile(
   plugins: BunPlugin[],
 ): Promise<void> {
   const isClient = nodeTarget === undefined
-  // Bun adds .exe to the name of a Windows program.
-  const fresh = `${outfile}.new-${process.pid}${target === 'windows-x64' ? '.exe' : ''}`
+  const folder = `${outfile}.new-${process.pid}`
+  // Bun writes the file's name into the executable, so it must be the same in every build. It adds .exe for Windows.
+  const fresh = join(folder, target === 'windows-x64' ? 'skein.exe' : 'skein')
+  mkdirSync(folder, { recursive: true })
   try {
     const result = await Bun.build({
       entrypoints: entryPoints().slice(0, isClient ? 1 : undefined),
@@ -210,7 +212,7 @@ async function compile(
     // Never written in place: an executable that runs from there goes on.
     renameSync(fresh, outfile)
   } finally {
-    rmSync(fresh, { force: true })
+    rmSync(folder, { recursive: true, force: true })
   }
 }
 
