@@ -88,9 +88,14 @@ test.each([previousFeatureLevel, knownFeatureLevel])(
 )
 
 test('an objection ends a trial before anything has changed, but not an upgrade by hand', async () => {
-  const migrations = [...objectMigrations, { name: 'last', plan: () => [], objections: () => ['correct it'] }]
+  const migrations = [
+    ...objectMigrations,
+    { name: 'last', plan: () => [], objections: () => ['correct it', 'and this'] },
+  ]
   const before = [node.store.revision, node.log.featureLevel]
-  expect(await failureOf(migrator({ migrations, isOnTrial: true }).run())).toEqual(new MigrationRefused('correct it'))
+  expect(await failureOf(migrator({ migrations, isOnTrial: true }).run())).toEqual(
+    new MigrationRefused("see the release notes (1 of 2, all in the node's log): correct it"),
+  )
   expect([node.store.revision, node.log.featureLevel]).toEqual(before)
   await migrator({ migrations }).run()
   expect(await migrator().hasRun()).toBe(true)

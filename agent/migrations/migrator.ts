@@ -15,9 +15,14 @@ export interface MigratorOptions extends Omit<MigratedCluster, 'isConfirmed'> {
   log: Logger
 }
 
-/** Something that an administrator must correct before the upgrade. No object has been changed. */
+/** Stored objects would stop working. No object has been changed. */
 export class MigrationRefused extends Error {
   override readonly name = 'MigrationRefused'
+}
+
+/** A member keeps the cluster from the feature level that this release needs. No object has been changed. */
+export class LevelRefused extends Error {
+  override readonly name = 'LevelRefused'
 }
 
 export class Migrator {
@@ -56,8 +61,11 @@ export class Migrator {
   async #checkObjections(): Promise<void> {
     const { migrations, isOnTrial, log } = this.#options
     const objections = (await Promise.all(migrations.map((one) => one.objections?.(this.#cluster) ?? []))).flat()
-    if (isOnTrial && objections.length > 0) throw new MigrationRefused(objections.join('; '))
     for (const objection of objections) log.warn('an object depends on an earlier release', { objection })
+    if (!isOnTrial || objections.length === 0) return
+    // The status of an upgrade keeps 300 characters, so the number comes first.
+    const others = objections.length > 1 ? ` (1 of ${objections.length}, all in the node's log)` : ''
+    throw new MigrationRefused(`see the release notes${others}: ${objections[0]}`)
   }
 
   async #raiseLevel(): Promise<void> {
@@ -68,7 +76,7 @@ export class Migrator {
     if (isOnTrial && obstacles.length > 0) obstacles = await levels.raise(previousFeatureLevel - 1)
     const upgradeFirst = (nodes: string): string =>
       `upgrade ${nodes} to the previous minor release first, and confirm that upgrade`
-    if (obstacles.length > 0) throw new MigrationRefused(remedyFor(obstacles, upgradeFirst))
+    if (obstacles.length > 0) throw new LevelRefused(remedyFor(obstacles, upgradeFirst))
   }
 
   async #migrate(migration: ObjectMigration): Promise<void> {

@@ -94,8 +94,7 @@ describe('the ConfigMap', () => {
 })
 
 describe('an objection', () => {
-  /** Without the introduction. */
-  const objections = async (): Promise<string[]> => (await safeguards.objections!(cluster)).slice(1)
+  const objections = async (): Promise<string[]> => safeguards.objections!(cluster)
   const naming = (...texts: string[]) => texts.map((text) => expect.stringContaining(text))
   const publish = (text: string) =>
     create(services, 'shop', 'git', {
@@ -110,7 +109,7 @@ describe('an objection', () => {
     await publish('nobody.example.com')
     const refusal = await migrate().catch((error) => error)
     expect(refusal).toBeInstanceOf(MigrationRefused)
-    expect(refusal.message).toMatch(/create configmap skein-safeguards.*shop\/git publishes nobody.example.com/)
+    expect(refusal.message).toMatch(/^see the release notes: .*shop\/git publishes nobody.example.com/)
     expect(stored()).toBeUndefined()
     await of(configmaps, 'kube-system').create(recorded)
     await migrate()

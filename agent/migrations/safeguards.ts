@@ -35,15 +35,7 @@ export const safeguards: ObjectMigration = {
   },
 
   async objections(cluster) {
-    if (isEnabled(storedIn(cluster))) return []
-    const found = (await import('./safeguards-objections.ts')).findObjections(cluster)
-    if (found.length === 0) return []
-    const accept = storedIn(cluster)
-      ? `set enabled to "true" in the ConfigMap ${settingsNamespace}/${safeguardsConfigMap}`
-      : `run kubectl -n ${settingsNamespace} create configmap ${safeguardsConfigMap} --from-literal=enabled=true`
-    return [
-      `this release always applies the safeguards: correct the following, or accept the effects and ${accept}`,
-      ...found,
-    ]
+    // An administrator accepts the effects by turning the safeguards on before the upgrade.
+    return isEnabled(storedIn(cluster)) ? [] : (await import('./safeguards-objections.ts')).findObjections(cluster)
   },
 }

@@ -11,7 +11,7 @@ import type { RunningFeatures } from '../../framework/lifecycle/running-features
 import { Reconciler } from '../../framework/reconciler.ts'
 import { settingsNamespace } from '../../framework/settings.ts'
 import { objectMigrations } from '../../migrations/list.ts'
-import { MigrationRefused, Migrator } from '../../migrations/migrator.ts'
+import { LevelRefused, MigrationRefused, Migrator } from '../../migrations/migrator.ts'
 
 interface Needs {
   assignment: NodeAssignment
@@ -46,7 +46,8 @@ export async function start(node: Needs): Promise<Started<{ migrateObjects(): vo
   while (!(await migrator.hasRun())) {
     signal.throwIfAborted()
     await migrator.run().catch(async (error: Error) => {
-      if (isOnTrial && error instanceof MigrationRefused) {
+      if (error instanceof MigrationRefused) throw new TrialRefused(error.message)
+      if (isOnTrial && error instanceof LevelRefused) {
         firstRefusalMs ??= performance.now()
         if (performance.now() - firstRefusalMs > refusalDelayMs) throw new TrialRefused(error.message)
       }
