@@ -92,7 +92,7 @@ export class ProtectedTill extends LanTill {
     return report.predictions.find(({ failure, node }) => failure === 'death' && node === this.customers.last.node)!
   }
 
-  /** The part of `untilProtected` that also works with release 0.4.0. */
+  /** The first part of `untilProtected`. */
   async untilReplicated(arbiter = 'cluster'): Promise<void> {
     const { shop } = this
     await this.customers.untilServed()
