@@ -1,0 +1,438 @@
+/** Costs, limits and refusals, which the simulation in test/ does not assert. A region has 6 bytes, and a block 2. */
+import { describe, expect, test } from 'bun:test'
+import { readdirSync, readFileSync } from 'node:fs'
+import { verdictOf } from './check.ts'
+import { geometryFor } from './geometry.ts'
+import { layoutOf } from './header.ts'
+import type { Inspection, Message } from './message.ts'
+import { Pair } from './test/pair.ts'
+import { durableHeader, End, geometry, limits, newDisk } from './test/server.ts'
+
+const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values)
+
+function markedRegions({ a }: Pair): number[] {
+  const bitmap = Buffer.from(a.disk.metadata.durable).readUInt16LE(layoutOf(geometry).intents)
+  return Array.from({ length: 16 }, (_, region) => region).filter((region) => bitmap & (1 << region))
+}
+
+describe('a commit', () => {
+  test('in a marked region costs one write and one sync on each disk, and one round trip', () => {
+    const pair = Pair.inSync()
+    pair.write(0, 1)
+    pair.flush()
+    pair.link.sent.length = pair.link.other.sent.length = 0
+    expect(pair.diskCalls(() => [pair.write(1, 2), pair.flush(), pair.flush()])).toEqual({
+      'a.image.write': 1,
+      'a.image.sync': 1,
+      'b.image.write': 1,
+      'b.image.sync': 1,
+    })
+    expect([...pair.link.sent, ...pair.link.other.sent].map(({ type }) => type)).toEqual(['write', 'flush', 'flushed'])
+  })
+
+  test.each(['a', 'b'] as const)('waits for disk %s, while the other disk syncs', (slow) => {
+    const pair = Pair.inSync()
+    pair.write(0, 7)
+    pair.pause(pair[slow])
+    const flush = pair.flush()
+    expect([flush.state, pair[slow === 'a' ? 'b' : 'a'].disk.image.durable[0]]).toEqual(['held', 7])
+    pair.resume()
+    expect(flush.state).toBe('done')
+  })
+
+  test('has at most one window of a bulk writer in front of it', () => {
+    const pair = Pair.inSync()
+    pair.pause(pair.b)
+    const writes = Array.from({ length: 7 }, (_, index) => pair.write(index * 6, 1, 1, 1, 1, 1, 1))
+    expect(writes.filter(({ state }) => state === 'done').length * 6).toBe(limits.windowBytes)
+    expect(pair.sent('flush')).toEqual([12, 24].map((position) => ({ type: 'flush', position })))
+    pair.resume()
+    expect(writes.map(({ state }) => state)).not.toContain('held')
+  })
+})
+
+describe('a flush is held', () => {
+  test('without a connection, until the standby is recorded as outdated with a new count of this epoch', () => {
+    const pair = Pair.inSync()
+    pair.write(0, 1)
+    pair.disconnect()
+    const requests = [pair.flush(), pair.write(1, 1), pair.run(pair.primary.read(0, bytes(0)))]
+    pair.outdate(1)
+    pair.outdate(2, 2)
+    expect(requests.map(({ state }) => state)).toEqual(['held', 'held', 'held'])
+    pair.outdate(2)
+    expect(requests.map(({ state }) => state)).toEqual(['done', 'done', 'done'])
+    pair.a.cutPower()
+    expect(pair.openPrimary(pair.a, 1).value?.status).toMatchObject({ isServing: true, outdatedCount: 2 })
+  })
+
+  test("while the standby's disk is full, and resumes without the agent's decision", () => {
+    const pair = Pair.inSync()
+    pair.b.disk.image.isFull = true
+    pair.write(0, 1)
+    const flush = pair.flush()
+    expect([flush.state, pair.link.other.closeCode]).toEqual(['held', 'disk-full'])
+    pair.b.disk.image.isFull = false
+    pair.connect()
+    expect([flush.state, pair.b.disk.image.durable[0]]).toEqual(['done', 1])
+  })
+
+  test('after a failed sync, although the next sync would succeed, and fails only when the primary is closed', () => {
+    const pair = Pair.inSync()
+    pair.write(0, 1)
+    pair.a.errorRate = 1
+    const requests = [pair.flush()]
+    pair.a.errorRate = 0
+    expect(pair.link.closeCode).toBe('disk-failed')
+    expect(pair.diskCalls(() => [pair.outdate(2), requests.push(pair.flush(), pair.write(0, 1))])).toEqual({})
+    expect(requests.map(({ state }) => state)).toEqual(['held', 'held', 'held'])
+    expect(pair.connect().closeCode).toBe('disk-failed')
+    pair.run(pair.primary.close())
+    expect(requests.map(({ state }) => state)).toEqual(['disk-failed', 'disk-failed', 'disk-failed'])
+  })
+})
+
+test.each(['read', 'write'] as const)('a failed %s is held too', (call) => {
+  const pair = Pair.inSync()
+  pair.write(0, 1)
+  pair.a.errorRate = 1
+  const request = pair.run(pair.primary[call](0, bytes(1)))
+  expect([request.state, pair.primary.status.stopReason?.code]).toEqual(['held', 'disk-failed'])
+})
+
+test('a standby with a disk error closes its connection, and refuses the next', () => {
+  const pair = Pair.inSync()
+  pair.b.errorRate = 1
+  pair.write(0, 1)
+  expect([pair.link.other.closeCode, pair.connect().other.closeCode]).toEqual(['disk-failed', 'disk-failed'])
+})
+
+test("on the primary's full disk, new blocks wait, and overwrites and discards pass", () => {
+  const pair = Pair.inSync()
+  pair.write(0, 1, 1)
+  pair.a.disk.image.isFull = true
+  const change = pair.run(pair.primary.nextChange())
+  const waiting = pair.write(2, 2)
+  expect([change.state, waiting.state, pair.primary.status.isDiskFull]).toEqual(['done', 'held', true])
+  const passing = [pair.write(0, 3), pair.run(pair.primary.discard(1, 1)), pair.flush()]
+  expect(passing.map(({ state }) => state)).toEqual(['done', 'done', 'done'])
+  pair.a.disk.image.isFull = false
+  pair.primary.retry()
+  pair.scheduler.settle()
+  expect([waiting.state, pair.primary.status.isDiskFull]).toEqual(['done', false])
+})
+
+test('closing waits for the disk, so that nothing is written after the files are opened again', () => {
+  const pair = Pair.inSync()
+  pair.pause(pair.b)
+  pair.write(0, 1)
+  const closing = pair.run(pair.b.standby!.close())
+  expect([closing.state, pair.link.other.closeCode]).toEqual(['held', 'closed'])
+  pair.resume()
+  expect(closing.state).toBe('done')
+})
+
+describe('write intents', () => {
+  test('are cleared by the second sweep, and an idle volume then writes nothing', () => {
+    const pair = Pair.inSync()
+    pair.write(11, 1, 1)
+    pair.sweep()
+    expect([markedRegions(pair), pair.primary.status.needsSweep]).toEqual([[1, 2], true])
+    pair.sweep()
+    expect([markedRegions(pair), pair.primary.status.needsSweep]).toEqual([[], false])
+    expect(pair.diskCalls(() => [pair.sweepAll(), pair.flush()])).toEqual({})
+  })
+
+  test('stay while the standby is absent or has not synced', () => {
+    const pair = Pair.inSync()
+    pair.pause(pair.b)
+    pair.write(0, 1)
+    pair.sweepAll()
+    pair.outdate(2)
+    pair.sweepAll()
+    expect([markedRegions(pair), pair.primary.status.needsSweep]).toEqual([[0], false])
+  })
+
+  test('run ahead of a sequential writer, up to the end of the image', () => {
+    const pair = Pair.inSync()
+    for (const offset of [0, 6, 48, 54]) pair.write(offset, 1, 1, 1)
+    expect(markedRegions(pair)).toEqual([0, 1, 2, 3, 8, 9])
+  })
+
+  test('of concurrent writes share a sync', () => {
+    const pair = Pair.inSync()
+    const writeAll = (): Promise<unknown> => Promise.all([0, 12, 24].map((at) => pair.primary.write(at, bytes(1))))
+    expect(pair.diskCalls(() => pair.run(writeAll()))['a.metadata.sync']).toBe(1)
+  })
+})
+
+describe('a resync', () => {
+  test('of a new standby skips holes, and discards what only the standby has', () => {
+    const pair = new Pair()
+    pair.a.disk.image.overwrite(25, [1, 2, 3])
+    pair.b.disk.image.overwrite(56, [9])
+    pair.start()
+    expect(pair.sent('compare', 'write', 'discard')).toEqual([
+      { type: 'compare', offset: 0, length: 4 },
+      { type: 'compare', offset: 24, length: 4 },
+      { type: 'write', offset: 24, bytes: bytes(0, 1, 2, 3) },
+      { type: 'compare', offset: 56, length: 1 },
+      { type: 'discard', offset: 56, length: 1 },
+    ])
+  })
+
+  test('compares only marked regions, and sends only the blocks that differ', () => {
+    const pair = Pair.inSync()
+    pair.write(10, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1)
+    pair.sweepAll()
+    pair.outdate(2)
+    pair.write(12, 2, 2, 0, 0, 1, 1)
+    pair.connect()
+    expect(pair.sent('compare', 'write', 'discard')).toEqual([
+      { type: 'compare', offset: 12, length: 4 },
+      { type: 'write', offset: 12, bytes: bytes(2, 2) },
+      { type: 'discard', offset: 14, length: 2 },
+      { type: 'compare', offset: 16, length: 2 },
+    ])
+  })
+
+  test('of an outdated standby does not hold commits, and leaves it unfit for promotion until the end', () => {
+    const pair = Pair.inSync()
+    pair.outdate(2)
+    pair.write(0, 1)
+    pair.pause(pair.b)
+    pair.connect()
+    pair.scheduler.paused.clear()
+    while (durableHeader(pair.b.disk)?.isConsistent) expect(pair.scheduler.step()).toBe(true)
+    pair.pause(pair.b)
+    expect([pair.write(1, 1).state, pair.flush().state, pair.primary.status.standby]).toEqual([
+      'done',
+      'done',
+      'resyncing',
+    ])
+    pair.b.killProcess()
+    pair.resume()
+    expect(pair.openPrimary(pair.b, 2).state).toBe('inconsistent')
+  })
+
+  test('keeps within the window', () => {
+    const pair = new Pair()
+    pair.a.disk.image.overwrite(0, new Uint8Array(geometry.sizeBytes).fill(1))
+    pair.openPrimary(pair.a, 1)
+    pair.outdate(1)
+    // This standby has an empty image, and never confirms a flush.
+    let sentBytes = 0
+    const responses: Partial<Record<Message['type'], Message>> = {
+      hello: { type: 'welcome', imageId: 'x', isPaired: false, bytes: bytes() },
+      compare: { type: 'hashes', bytes: bytes(), nextData: geometry.sizeBytes },
+    }
+    const receiver = pair.primary.connect({
+      send: (message) => {
+        if (message.type === 'write') sentBytes += message.bytes.length
+        const response = responses[message.type]
+        if (response) pair.b.later(() => receiver.receive(response))
+      },
+      close: () => {},
+    })
+    pair.scheduler.settle()
+    expect(sentBytes).toBe(limits.windowBytes)
+  })
+})
+
+describe('refusals', () => {
+  test('a promoted standby never serves its old primary again', () => {
+    const pair = Pair.inSync()
+    pair.openPrimary(pair.b, 2)
+    pair.b.cutPower()
+    expect(pair.openPrimary(pair.b, 1).state).toBe('old-epoch')
+    pair.openStandby(pair.b)
+    expect([pair.connect().other.closeCode, pair.flush().state]).toEqual(['old-epoch', 'held'])
+  })
+
+  test('a demoted primary cannot return to its epoch', () => {
+    const pair = Pair.inSync()
+    pair.openPrimary(pair.b, 2)
+    pair.openStandby(pair.a)
+    pair.connect(pair.b, pair.a)
+    expect([pair.primary.status.standby, pair.openPrimary(pair.a, 1).state]).toEqual(['in-sync', 'old-epoch'])
+  })
+
+  test('a forced promotion does not overwrite what the old primary confirmed alone', () => {
+    const pair = Pair.inSync()
+    pair.outdate(2)
+    pair.write(0, 1)
+    pair.flush()
+    pair.openPrimary(pair.b, 2)
+    pair.openStandby(pair.a)
+    pair.outdate(1, 2)
+    expect([pair.connect(pair.b, pair.a).other.closeCode, pair.a.disk.image.cache[0]]).toEqual(['diverged', 1])
+  })
+
+  test("an empty image in the primary's place does not overwrite a current standby", () => {
+    const pair = Pair.inSync()
+    pair.write(0, 1)
+    pair.a.disk = newDisk(pair.scheduler, { isConsistent: true })
+    pair.openPrimary(pair.a, 1)
+    expect([pair.connect().closeCode, pair.b.disk.image.cache[0]]).toEqual(['unpaired', 1])
+  })
+
+  test.each([{ volumeId: 'other' }, { geometry: { ...geometry, sizeBytes: 56 } }])('a standby with %j', (image) => {
+    const pair = new Pair()
+    pair.b.disk = newDisk(pair.scheduler, image)
+    pair.start()
+    expect(pair.link.other.closeCode).toBe('mismatch')
+  })
+
+  test.each([
+    [-1, 1],
+    [56, 2],
+    [0, 0],
+    [0.5, 1],
+    [0, 1.5],
+  ])('%d with a length of %d is no range', (offset, length) => {
+    const pair = Pair.inSync()
+    expect(pair.run(pair.primary.discard(offset, length)).state).toBe('out-of-range')
+  })
+
+  test('reads and checks beyond the end', () => {
+    const pair = Pair.inSync()
+    expect(pair.run(pair.primary.read(57, bytes(0))).state).toBe('out-of-range')
+    expect([pair.run(pair.primary.check(10)).state, pair.link.closeCode]).toEqual(['out-of-range', undefined])
+  })
+
+  test.each<[Message, string]>([
+    [{ type: 'write', offset: 57, bytes: bytes(1) }, 'out-of-range'],
+    [{ type: 'compare', offset: 56, length: 6 }, 'out-of-range'],
+    [{ type: 'store-hash', region: 10, bytes: bytes(1) }, 'out-of-range'],
+    [{ type: 'compare', offset: 0, length: 7 }, 'protocol'],
+    [{ type: 'begin', isAhead: true }, 'protocol'],
+  ])('a standby that receives %j', (message, code) => {
+    const pair = Pair.inSync()
+    pair.link.send(message)
+    pair.scheduler.settle()
+    expect<unknown>(pair.link.other.closeCode).toBe(code)
+  })
+
+  const hello: Message = { type: 'hello', volumeId: 'v', geometry, epoch: 1, imageId: 'x', peerId: '' }
+  test.each<Message[]>([
+    [{ type: 'begin', isAhead: false }],
+    [hello, hello],
+    [hello, { type: 'discard', offset: 0, length: 1 }],
+  ])('a standby whose handshake is out of order, case %#', (...messages) => {
+    const pair = Pair.inSync()
+    const end = Object.assign(new End(pair.b), { other: new End(pair.a) })
+    const receiver = pair.b.standby!.accept(end)
+    for (const message of messages) receiver.receive(message)
+    pair.scheduler.settle()
+    expect([end.closeCode, pair.link.other.closeCode]).toEqual(['protocol', 'disconnected'])
+  })
+
+  test.each<Message>([{ type: 'flushed', position: 99 }, { type: 'finished' }])(
+    'a primary that receives %j',
+    (message) => {
+      const pair = Pair.inSync()
+      pair.link.other.send(message)
+      pair.scheduler.settle()
+      expect(pair.link.closeCode).toBe('protocol')
+    },
+  )
+})
+
+describe('the metadata file', () => {
+  test('has the documented layout', () => {
+    expect(layoutOf(geometryFor(10 * 2 ** 30))).toEqual({
+      intents: 8192,
+      hashed: 12288,
+      hashes: 16384,
+      sizeBytes: 98304,
+    })
+    const text = Buffer.from(new Pair().a.disk.metadata.durable.subarray(0, 512)).toString()
+    expect(text).toMatch(/^skein-mirror 1 \d+ \{.*\}\n\0+$/)
+  })
+
+  test('survives damage to either header in turn, but not to both', () => {
+    const pair = Pair.inSync()
+    const open = (...damaged: number[]): string => {
+      for (const offset of damaged) pair.a.disk.metadata.overwrite(offset + 50, [0])
+      return pair.openPrimary(pair.a, 1).state
+    }
+    expect(pair.diskCalls(open)).toEqual({ 'a.image.sync': 1, 'a.metadata.sync': 1 })
+    expect([open(0), pair.a.disk.metadata.unflushed, open(4096), open(0, 4096)]).toEqual([
+      'done',
+      [],
+      'done',
+      'unreadable',
+    ])
+  })
+
+  test('of a later format is refused', () => {
+    const pair = new Pair()
+    pair.a.disk.metadata.overwrite('skein-mirror '.length, Buffer.from('2'))
+    expect(pair.openPrimary(pair.a, 1).state).toBe('unreadable')
+  })
+})
+
+describe('a check', () => {
+  /** Region 0 has data, and both images have stored its hash. */
+  function checkedPair(seed?: number): Pair {
+    const pair = Pair.inSync(seed)
+    pair.write(0, 1, 2, 3, 4)
+    expect(pair.run(pair.primary.check(0)).value).toBe('busy')
+    pair.sweepAll()
+    expect(pair.run(pair.primary.check(0)).value).toBe('equal')
+    return pair
+  }
+
+  test.each([
+    ['intact', 'intact', 'equal', 'undecided'],
+    ['intact', 'unknown', 'equal', 'standby-repaired'],
+    ['intact', 'damaged', 'equal', 'standby-repaired'],
+    ['unknown', 'unknown', 'equal', 'undecided'],
+    ['damaged', 'unknown', 'both-damaged', 'primary-repaired'],
+    ['damaged', 'damaged', 'both-damaged', 'both-damaged'],
+  ] as const)('of a primary that is %s and a standby that is %s', (own, theirs, ifEqual, ifDifferent) => {
+    const side = (state: Inspection['state'], hash: number): Inspection => ({ state, bytes: bytes(hash) })
+    expect([1, 2].map((hash) => verdictOf(side(own, 1), side(theirs, hash)))).toEqual([ifEqual, ifDifferent])
+  })
+
+  test('of an unchanged region writes nothing', () => {
+    const pair = checkedPair()
+    expect(pair.diskCalls(() => pair.run(pair.primary.check(0)))).toEqual({})
+  })
+
+  test('changes nothing if it cannot tell which image is right', () => {
+    const pair = Pair.inSync()
+    pair.b.disk.image.durable[0] = 9
+    expect(pair.diskCalls(() => expect(pair.run(pair.primary.check(0)).value).toBe('undecided'))).toEqual({})
+  })
+
+  test('repairs a promoted standby with the hashes that it stored before', () => {
+    const pair = checkedPair()
+    pair.a.cutPower()
+    pair.b.cutPower()
+    pair.b.disk.image.durable[2] = 9
+    pair.openPrimary(pair.b, 2)
+    pair.openStandby(pair.a)
+    pair.connect(pair.b, pair.a)
+    expect([pair.run(pair.primary.check(0)).value, pair.b.disk.image.durable[2]]).toEqual(['primary-repaired', 3])
+  })
+
+  test.each(['a', 'b'] as const)('that repairs %s never undoes a concurrent write', (damaged) => {
+    for (let steps = 0; steps < 40; steps++) {
+      const pair = checkedPair(steps)
+      pair[damaged].disk.image.durable[0] = 9
+      void pair.primary.check(0)
+      for (let step = 0; step < steps; step++) pair.scheduler.step()
+      pair.write(1, 7)
+      pair.flush()
+      expect([pair.a.disk.image.durable[1], pair.b.disk.image.durable[1]]).toEqual([7, 7])
+    }
+  })
+})
+
+test('the core uses no clock, randomness, disk or socket', () => {
+  const sources = readdirSync(import.meta.dir).filter((name) => /(?<!\.test)\.ts$/.test(name))
+  const impure =
+    /\b(?:Date|performance|process\.|set(?:Timeout|Interval|Immediate))\b|random\w*\(|'node:(?!crypto')|'bun[:']/
+  expect(sources.filter((name) => impure.test(readFileSync(`${import.meta.dir}/${name}`, 'utf8')))).toEqual([])
+})
