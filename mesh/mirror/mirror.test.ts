@@ -1,12 +1,17 @@
 /** Costs, limits and refusals, which the simulation in test/ does not assert. A region has 6 bytes, and a block 2. */
 import { describe, expect, test } from 'bun:test'
+import { hash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { verdictOf } from './check.ts'
+import { MirrorError } from './error.ts'
 import { geometryFor } from './geometry.ts'
 import { layoutOf } from './header.ts'
-import type { Inspection, Message } from './message.ts'
+import type { Hello, Inspection, Message } from './message.ts'
+import type { Receiver } from './ports.ts'
+import { Primary } from './primary.ts'
+import { formatMetadata } from './replica.ts'
 import { Pair } from './test/pair.ts'
-import { durableHeader, End, geometry, limits, newDisk } from './test/server.ts'
+import { connect, durableHeader, End, geometry, limits, newDisk } from './test/server.ts'
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values)
 
@@ -14,6 +19,66 @@ function markedRegions({ a }: Pair): number[] {
   const bitmap = Buffer.from(a.disk.metadata.durable).readUInt16LE(layoutOf(geometry).intents)
   return Array.from({ length: 16 }, (_, region) => region).filter((region) => bitmap & (1 << region))
 }
+
+const hello: Hello = { type: 'hello', volumeId: 'v', geometry, epoch: 1, imageId: 'x', peerId: '' }
+
+/** Sends the messages to the standby on a new connection. */
+function tellStandby(pair: Pair, ...messages: Message[]): { end: End; receiver: Receiver } {
+  const end = Object.assign(new End(pair.b), { other: new End(pair.a) })
+  const receiver = pair.b.standby!.accept(end)
+  for (const message of messages) receiver.receive(message)
+  pair.scheduler.settle()
+  return { end, receiver }
+}
+
+describe('the order of disk calls and messages', () => {
+  const save = 'metadata.write, metadata.sync'
+  const saveHeader = `${save}, ${save}`
+
+  test('in formatting, and in a promotion that repairs a header', () => {
+    const pair = new Pair()
+    const { a } = pair
+    const image = { volumeId: 'v', geometry, imageId: 'x', isConsistent: true }
+    expect(pair.trace(a, () => formatMetadata(a.files().metadata, image))).toBe(`${save}, done`)
+    a.disk.metadata.overwrite(0, [0])
+    const reads = 'metadata.read, metadata.read'
+    expect(pair.trace(a, () => Primary.open(a.files(), 1))).toBe(
+      `image.sync, image.dropCache, metadata.sync, metadata.dropCache, ${reads}, ${save}, ${reads}, ${saveHeader}, done`,
+    )
+  })
+
+  test('in the first resync', () => {
+    const pair = new Pair()
+    pair.openPrimary(pair.a, 1)
+    pair.openStandby(pair.b)
+    pair.outdate(1)
+    let standby = ''
+    const primary = pair.trace(pair.a, () => {
+      standby = pair.trace(pair.b, () => void pair.connect())
+    })
+    const scan = 'image.read, image.nextData'
+    expect(primary).toBe(`hello, ${save}, ${saveHeader}, begin, compare, ${scan}, finish, ${saveHeader}`)
+    expect(standby).toBe(
+      `${saveHeader}, welcome, ${saveHeader}, ${scan}, hashes, image.sync, ${saveHeader}, ${save}, finished`,
+    )
+  })
+
+  test('in a reconnection of idle images', () => {
+    const pair = Pair.inSync()
+    const first = pair.link
+    expect(pair.trace(pair.a, () => void pair.connect())).toBe('hello, begin, finish')
+    expect(first.closeCode).toBe('disconnected')
+  })
+
+  test('in a check, and in the next write', () => {
+    const pair = Pair.inSync()
+    expect(pair.trace(pair.a, () => pair.primary.check(1))).toBe(
+      `inspect, image.dropCache, image.read, store-hash, image.sync, ${save}, ${save}, done`,
+    )
+    expect(pair.trace(pair.a, () => pair.primary.write(6, bytes(1)))).toBe(`${save}, ${save}, image.write, write, done`)
+    expect(pair.trace(pair.a, () => pair.primary.check(1))).toBe('done')
+  })
+})
 
 describe('a commit', () => {
   test('in a marked region costs one write and one sync on each disk, and one round trip', () => {
@@ -56,10 +121,12 @@ describe('a flush is held', () => {
     const pair = Pair.inSync()
     pair.write(0, 1)
     pair.disconnect()
-    const requests = [pair.flush(), pair.write(1, 1), pair.run(pair.primary.read(0, bytes(0)))]
+    const read = bytes(0)
+    const requests = [pair.flush(), pair.write(1, 1), pair.run(pair.primary.read(0, read))]
     pair.outdate(1)
     pair.outdate(2, 2)
     expect(requests.map(({ state }) => state)).toEqual(['held', 'held', 'held'])
+    expect(read[0]).toBe(0)
     pair.outdate(2)
     expect(requests.map(({ state }) => state)).toEqual(['done', 'done', 'done'])
     pair.a.cutPower()
@@ -86,18 +153,21 @@ describe('a flush is held', () => {
     expect(pair.link.closeCode).toBe('disk-failed')
     expect(pair.diskCalls(() => [pair.outdate(2), requests.push(pair.flush(), pair.write(0, 1))])).toEqual({})
     expect(requests.map(({ state }) => state)).toEqual(['held', 'held', 'held'])
-    expect(pair.connect().closeCode).toBe('disk-failed')
+    expect(pair.connect()).toMatchObject({ closeCode: 'disk-failed', sent: [] })
     pair.run(pair.primary.close())
     expect(requests.map(({ state }) => state)).toEqual(['disk-failed', 'disk-failed', 'disk-failed'])
+    expect(pair.flush().state).toBe('disk-failed')
   })
 })
 
 test.each(['read', 'write'] as const)('a failed %s is held too', (call) => {
   const pair = Pair.inSync()
+  pair.outdate(2)
   pair.write(0, 1)
   pair.a.errorRate = 1
   const request = pair.run(pair.primary[call](0, bytes(1)))
   expect([request.state, pair.primary.status.stopReason?.code]).toEqual(['held', 'disk-failed'])
+  expect(pair.primary.status).toMatchObject({ isServing: false, isDiskFull: false })
 })
 
 test('a standby with a disk error closes its connection, and refuses the next', () => {
@@ -105,11 +175,13 @@ test('a standby with a disk error closes its connection, and refuses the next', 
   pair.b.errorRate = 1
   pair.write(0, 1)
   expect([pair.link.other.closeCode, pair.connect().other.closeCode]).toEqual(['disk-failed', 'disk-failed'])
+  expect(pair.link.other.sent).toEqual([])
 })
 
 test("on the primary's full disk, new blocks wait, and overwrites and discards pass", () => {
   const pair = Pair.inSync()
   pair.write(0, 1, 1)
+  expect(pair.primary.status.isDiskFull).toBe(false)
   pair.a.disk.image.isFull = true
   const change = pair.run(pair.primary.nextChange())
   const waiting = pair.write(2, 2)
@@ -151,6 +223,14 @@ describe('write intents', () => {
     pair.outdate(2)
     pair.sweepAll()
     expect([markedRegions(pair), pair.primary.status.needsSweep]).toEqual([[0], false])
+  })
+
+  test('stay while a write waits for space', () => {
+    const pair = Pair.inSync()
+    pair.a.disk.image.isFull = true
+    pair.write(0, 1)
+    pair.sweepAll()
+    expect(markedRegions(pair)).toEqual([0])
   })
 
   test('run ahead of a sequential writer, up to the end of the image', () => {
@@ -215,6 +295,55 @@ describe('a resync', () => {
     expect(pair.openPrimary(pair.b, 2).state).toBe('inconsistent')
   })
 
+  test('that is interrupted at any step leaves the primary alone, or the standby with every flushed write', () => {
+    for (let steps = 0; steps < 60; steps++) {
+      const pair = Pair.inSync(steps)
+      pair.outdate(2)
+      const { receiver } = connect(pair.a, pair.b)
+      for (let step = 0; step < steps / 2; step++) pair.scheduler.step()
+      // The write holds the turn, so that the end of the resync has to wait for it.
+      void pair.primary.write(0, bytes(1))
+      for (let step = 0; step < 6; step++) pair.scheduler.step()
+      receiver!.close(new MirrorError('disconnected', ''))
+      let isFlushed = false
+      pair.run(
+        pair.primary
+          .write(1, bytes(2))
+          .then(() => pair.primary.flush())
+          .then(() => (isFlushed = true)),
+      )
+      expect(isFlushed).toBe(durableHeader(pair.a.disk)!.isAlone)
+    }
+  })
+
+  test('that is interrupted in the handshake does not change the peer', () => {
+    const pair = new Pair()
+    pair.openPrimary(pair.a, 1)
+    pair.openStandby(pair.b)
+    pair.outdate(1)
+    pair.pause(pair.a)
+    pair.connect()
+    pair.disconnect()
+    pair.resume()
+    expect(durableHeader(pair.a.disk)?.peerId).toBe('')
+  })
+
+  test('is full unless each image names the other as its peer', () => {
+    const pair = Pair.inSync()
+    const { imageId, peerId } = durableHeader(pair.a.disk)!
+    const responses = [{ imageId }, { peerId }, { imageId, peerId }].map(
+      (ids) => tellStandby(pair, { ...hello, ...ids }).end.sent,
+    )
+    expect(responses).toMatchObject([false, false, true].map((isPaired) => [{ isPaired }]))
+  })
+
+  test('does not make an image consistent by beginning', () => {
+    const pair = new Pair()
+    pair.openStandby(pair.b)
+    tellStandby(pair, hello, { type: 'begin', isAhead: false })
+    expect(durableHeader(pair.b.disk)).toMatchObject({ peerId: 'x', isConsistent: false })
+  })
+
   test('keeps within the window', () => {
     const pair = new Pair()
     pair.a.disk.image.overwrite(0, new Uint8Array(geometry.sizeBytes).fill(1))
@@ -249,11 +378,13 @@ describe('refusals', () => {
     expect([pair.connect().other.closeCode, pair.flush().state]).toEqual(['old-epoch', 'held'])
   })
 
-  test('a demoted primary cannot return to its epoch', () => {
+  test('a demoted primary cannot return to its epoch, and hands over its write intents once', () => {
     const pair = Pair.inSync()
+    pair.write(0, 1)
     pair.openPrimary(pair.b, 2)
     pair.openStandby(pair.a)
     pair.connect(pair.b, pair.a)
+    expect(pair.connect(pair.b, pair.a).other.sent[0]).toMatchObject({ type: 'welcome', bytes: bytes(0, 0) })
     expect([pair.primary.status.standby, pair.openPrimary(pair.a, 1).state]).toEqual(['in-sync', 'old-epoch'])
   })
 
@@ -266,6 +397,7 @@ describe('refusals', () => {
     pair.openStandby(pair.a)
     pair.outdate(1, 2)
     expect([pair.connect(pair.b, pair.a).other.closeCode, pair.a.disk.image.cache[0]]).toEqual(['diverged', 1])
+    expect(durableHeader(pair.a.disk)?.epoch).toBe(1)
   })
 
   test("an empty image in the primary's place does not overwrite a current standby", () => {
@@ -274,6 +406,7 @@ describe('refusals', () => {
     pair.a.disk = newDisk(pair.scheduler, { isConsistent: true })
     pair.openPrimary(pair.a, 1)
     expect([pair.connect().closeCode, pair.b.disk.image.cache[0]]).toEqual(['unpaired', 1])
+    expect(markedRegions(pair)).toEqual([])
   })
 
   test.each([{ volumeId: 'other' }, { geometry: { ...geometry, sizeBytes: 56 } }])('a standby with %j', (image) => {
@@ -291,13 +424,15 @@ describe('refusals', () => {
     [0, 1.5],
   ])('%d with a length of %d is no range', (offset, length) => {
     const pair = Pair.inSync()
+    pair.disconnect()
     expect(pair.run(pair.primary.discard(offset, length)).state).toBe('out-of-range')
   })
 
   test('reads and checks beyond the end', () => {
     const pair = Pair.inSync()
-    expect(pair.run(pair.primary.read(57, bytes(0))).state).toBe('out-of-range')
     expect([pair.run(pair.primary.check(10)).state, pair.link.closeCode]).toEqual(['out-of-range', undefined])
+    pair.disconnect()
+    expect(pair.run(pair.primary.read(57, bytes(0))).state).toBe('out-of-range')
   })
 
   test.each<[Message, string]>([
@@ -313,17 +448,20 @@ describe('refusals', () => {
     expect<unknown>(pair.link.other.closeCode).toBe(code)
   })
 
-  const hello: Message = { type: 'hello', volumeId: 'v', geometry, epoch: 1, imageId: 'x', peerId: '' }
+  test('a standby ignores a connection that has been replaced', () => {
+    const pair = Pair.inSync()
+    const { receiver } = tellStandby(pair, hello, { type: 'begin', isAhead: true })
+    tellStandby(pair)
+    expect(pair.trace(pair.b, () => void receiver.receive({ type: 'write', offset: 0, bytes: bytes(1) }))).toBe('')
+  })
+
   test.each<Message[]>([
     [{ type: 'begin', isAhead: false }],
     [hello, hello],
     [hello, { type: 'discard', offset: 0, length: 1 }],
   ])('a standby whose handshake is out of order, case %#', (...messages) => {
     const pair = Pair.inSync()
-    const end = Object.assign(new End(pair.b), { other: new End(pair.a) })
-    const receiver = pair.b.standby!.accept(end)
-    for (const message of messages) receiver.receive(message)
-    pair.scheduler.settle()
+    const { end } = tellStandby(pair, ...messages)
     expect([end.closeCode, pair.link.other.closeCode]).toEqual(['protocol', 'disconnected'])
   })
 
@@ -348,6 +486,15 @@ describe('the metadata file', () => {
     })
     const text = Buffer.from(new Pair().a.disk.metadata.durable.subarray(0, 512)).toString()
     expect(text).toMatch(/^skein-mirror 1 \d+ \{.*\}\n\0+$/)
+  })
+
+  test("has a region's hash at its place", () => {
+    const pair = Pair.inSync()
+    pair.run(pair.primary.check(1))
+    const sha256 = (data: Uint8Array): Buffer => hash('sha256', data, 'buffer')
+    const expected = sha256(Buffer.concat([0, 1, 2].map(() => sha256(bytes(0, 0)))))
+    const { durable } = pair.a.disk.metadata
+    expect([durable[12288], Buffer.from(durable.subarray(16384 + 32, 16384 + 64))]).toEqual([0b10, expected])
   })
 
   test('survives damage to either header in turn, but not to both', () => {
@@ -398,6 +545,53 @@ describe('a check', () => {
   test('of an unchanged region writes nothing', () => {
     const pair = checkedPair()
     expect(pair.diskCalls(() => pair.run(pair.primary.check(0)))).toEqual({})
+  })
+
+  test.each(['a', 'b'] as const)('repairs %s, also if it cannot be read, and stores the right hash', (damaged) => {
+    const pair = checkedPair()
+    const { image } = pair[damaged].disk
+    const checks = (): unknown[] => [0, 1, 0].map((region) => pair.run(pair.primary.check(region)).value)
+    const verdicts = [damaged === 'a' ? 'primary-repaired' : 'standby-repaired', 'equal', 'equal']
+    image.durable[2] = 9
+    expect(checks()).toEqual(verdicts)
+    expect(pair.diskCalls(checks)).toEqual({})
+    image.badSector = 5
+    expect([checks(), image.durable.subarray(0, 6)]).toEqual([verdicts, bytes(1, 2, 3, 4, 0, 0)])
+  })
+
+  test('does not repair the primary with bytes that differ from the inspected ones', () => {
+    const pair = checkedPair()
+    pair.a.disk.image.durable[0] = 9
+    pair.pause(pair.a)
+    const check = pair.run(pair.primary.check(0))
+    pair.b.disk.image.overwrite(0, [8])
+    pair.resume()
+    expect([check.value, pair.a.disk.image.cache[0]]).toEqual(['busy', 9])
+  })
+
+  test.each([
+    ['a', 1],
+    ['a', 9],
+    ['b', 1],
+  ] as const)('fails if the connection breaks while it reads %s, and the primary has %d', (slow, value) => {
+    const pair = checkedPair()
+    pair.a.disk.image.durable[0] = value
+    pair.pause(pair[slow])
+    const check = pair.run(pair.primary.check(0))
+    pair.disconnect()
+    pair.resume()
+    expect([check.state, pair.run(pair.primary.check(0)).value]).toEqual(['disconnected', 'busy'])
+  })
+
+  test('forgets the hash of a region that changes, also across a power cut', () => {
+    const pair = checkedPair()
+    pair.write(0, 5)
+    pair.flush()
+    pair.a.cutPower()
+    pair.b.cutPower()
+    pair.start()
+    pair.sweepAll()
+    expect(pair.run(pair.primary.check(0)).value).toBe('equal')
   })
 
   test('changes nothing if it cannot tell which image is right', () => {

@@ -41,7 +41,7 @@ export interface PrimaryStatus {
   isServing: boolean
   /** A change waits for `retry`. */
   isDiskFull: boolean
-  /** If false, `sweep` has nothing to do, and the shell needs no timer. */
+  /** If false after a sweep, the shell needs no timer until the next write, discard or resync. */
   needsSweep: boolean
   /** After a disk error, all requests are held until `close`. */
   stopReason: MirrorError | undefined

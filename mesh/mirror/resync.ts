@@ -37,9 +37,9 @@ async function repair(source: Source, connection: Connection, chunk: Range): Pro
   const theirs = await connection.request({ type: 'compare', ...chunk }, 'hashes')
   await source.turn.run(async () => {
     const bytes = await replica.readRange(chunk)
-    connection.assertOpen()
     for (const change of differences(chunk.offset, bytes, theirs.bytes, replica.geometry.blockBytes))
       source.forward(change)
   })
-  return Math.min(theirs.nextData, await replica.nextData(chunk.offset + chunk.length))
+  const end = chunk.offset + chunk.length
+  return Math.max(end, Math.min(theirs.nextData, await replica.nextData(end)))
 }

@@ -73,6 +73,15 @@ export const areas: Record<string, Group[]> = {
       slowTests: slowOfVolumes,
     },
   ],
+  mirror: [
+    {
+      files: [
+        ...sources('mesh/mirror', 'primary standby replica intent-log resync check'),
+        ...sources('mesh/mirror', 'batched blocks connection geometry header region-set'),
+      ],
+      tests: tests('mesh/mirror', 'mirror test/simulation'),
+    },
+  ],
   permissions: [
     {
       files: sources('agent/framework', 'admin-api/api-route admin-api/dispatch admin-call/builder admin-call/policy'),

@@ -8,6 +8,8 @@ export interface DiskHost {
   later(action: () => void): void
   /** Decides whether a disk call fails. */
   isUnlucky(): boolean
+  /** Returns the function to call when the disk call returns. */
+  track(name: string): () => void
 }
 
 const systemError = (code: string): Error => Object.assign(new Error(code), { code })
@@ -23,6 +25,8 @@ export class SimulatedFile {
   /** Cannot be read until it is written. */
   badSector: number | undefined
   readonly calls = { read: 0, write: 0, sync: 0 }
+  /** Grows whenever `durable` may have changed. */
+  durableVersion = 0
   #syncs = 0
 
   constructor(sizeBytes: number) {
@@ -34,30 +38,34 @@ export class SimulatedFile {
   overwrite(offset: number, bytes: ArrayLike<number>): void {
     this.cache.set(bytes, offset)
     this.durable.set(bytes, offset)
+    this.durableVersion++
   }
 
   cutPower(random: Random): void {
     this.#loseUnflushed(random)
+    this.durableVersion++
     this.cache = this.durable.slice()
   }
 
   /** Each call takes effect in one step, and returns in another. */
-  open(host: DiskHost): ImageFile {
+  open(host: DiskHost, file: string): ImageFile {
     const { random } = host
     this.#syncs = 0
-    const call = <T>(effect: () => T): Promise<T> =>
-      new Promise((resolve, reject) =>
+    const call = <T>(name: string, effect: () => T): Promise<T> =>
+      new Promise((resolve, reject) => {
+        const end = host.track(`${file}.${name}`)
+        const settle = (how: () => void): void => host.later(() => [end(), how()])
         host.later(() => {
           try {
             const result = effect()
-            host.later(() => resolve(result))
+            settle(() => resolve(result))
           } catch (error) {
-            host.later(() => reject(error))
+            settle(() => reject(error))
           }
-        }),
-      )
+        })
+      })
     const change = (offset: number, bytes: Uint8Array): Promise<void> =>
-      call(() => {
+      call('write', () => {
         this.calls.write++
         const needsSpace = this.isFull && bytes.some((byte, index) => byte > 0 && this.cache[offset + index] === 0)
         const failure = needsSpace ? 'ENOSPC' : host.isUnlucky() ? 'EIO' : undefined
@@ -69,7 +77,7 @@ export class SimulatedFile {
       })
     return {
       read: (offset, into) =>
-        call(() => {
+        call('read', () => {
           this.calls.read++
           const isBad =
             this.badSector !== undefined && this.badSector >= offset && this.badSector < offset + into.length
@@ -81,8 +89,9 @@ export class SimulatedFile {
       sync: () => {
         const covered = new Set(this.unflushed)
         this.#syncs++
-        return call(() => {
+        return call('sync', () => {
           this.calls.sync++
+          this.durableVersion++
           // Like Linux, the cache keeps the lost pages as clean ones, and the next sync succeeds without them.
           if (host.isUnlucky()) {
             this.#loseUnflushed(random)
@@ -93,13 +102,13 @@ export class SimulatedFile {
         }).finally(() => this.#syncs--)
       },
       dropCache: ({ offset, length } = { offset: 0, length: this.cache.length }) =>
-        call(() => {
+        call('dropCache', () => {
           const fresh = this.durable.slice()
           for (const write of this.unflushed) fresh.set(write.bytes, write.offset)
           this.cache.set(fresh.subarray(offset, offset + length), offset)
         }),
       nextData: (offset) =>
-        call(() => {
+        call('nextData', () => {
           const found = this.cache.findIndex((byte, index) => index >= offset && byte > 0)
           return found < 0 ? Infinity : found
         }),
@@ -125,6 +134,6 @@ export class SimulatedDisk {
   ) {}
 
   open(host: DiskHost): Files {
-    return { image: this.image.open(host), metadata: this.metadata.open(host) }
+    return { image: this.image.open(host, 'image'), metadata: this.metadata.open(host, 'metadata') }
   }
 }

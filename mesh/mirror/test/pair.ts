@@ -117,6 +117,16 @@ export class Pair {
     return this.link.sent.filter(({ type }) => types.includes(type))
   }
 
+  /** The server's disk calls and messages during `action`, and `done` where the action's promise resolves. */
+  trace(server: Server, action: () => Promise<unknown> | undefined): string {
+    const trace: string[] = []
+    server.trace = trace
+    void action()?.then(() => server.note('done'))
+    this.scheduler.settle()
+    server.trace = undefined
+    return trace.join(', ')
+  }
+
   /** The writes and syncs of `action`, without the files that had none. */
   diskCalls(action: () => void): Record<string, number> {
     const count = (): [string, number][] =>

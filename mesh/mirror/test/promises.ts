@@ -22,6 +22,10 @@ export class Promises {
     this.#allowed = Array.from(mounted, (value) => [{ value, completedAt: 0 }])
   }
 
+  get flushCount(): number {
+    return this.#earlier.length
+  }
+
   /** File systems do not overlap their own writes. */
   isBusy(offset: number, length: number): boolean {
     return this.#allowed.slice(offset, offset + length).some((versions) => versions.at(-1)!.completedAt === Infinity)

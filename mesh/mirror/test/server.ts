@@ -61,16 +61,28 @@ let diskCount = 0
 
 export function newDisk(scheduler: Scheduler, image: Partial<NewImage> = {}): SimulatedDisk {
   const disk = new SimulatedDisk(new SimulatedFile(geometry.sizeBytes), new SimulatedFile(layoutOf(geometry).sizeBytes))
-  const host: DiskHost = { random: scheduler.random, later: (action) => action(), isUnlucky: () => false }
+  const host: DiskHost = {
+    random: scheduler.random,
+    later: (action) => action(),
+    isUnlucky: () => false,
+    track: () => () => {},
+  }
   const imageId = `image-${String(diskCount++).padStart(9, '0')}`
-  void formatMetadata(disk.metadata.open(host), { volumeId: 'v', geometry, imageId, isConsistent: false, ...image })
+  void formatMetadata(disk.open(host).metadata, { volumeId: 'v', geometry, imageId, isConsistent: false, ...image })
   drainMicrotasks()
   return disk
 }
 
+const headers = new WeakMap<SimulatedFile, { version: number; header: Header | undefined }>()
+
+/** Remembers its result, because the simulation asks after each step. */
 export function durableHeader({ metadata }: SimulatedDisk): Header | undefined {
+  const known = headers.get(metadata)
+  if (known?.version === metadata.durableVersion) return known.header
   const [first, second] = headerOffsets.map((offset) => metadata.durable.subarray(offset, offset + headerBytes))
-  return decodeHeader(first!) ?? decodeHeader(second!)
+  const header = decodeHeader(first!) ?? decodeHeader(second!)
+  headers.set(metadata, { version: metadata.durableVersion, header })
+  return header
 }
 
 export class Server implements DiskHost {
@@ -80,6 +92,9 @@ export class Server implements DiskHost {
   primary: Primary | undefined
   standby: Standby | undefined
   readonly ends = new Set<End>()
+  /** If set, receives each disk call and sent message. `&` marks those that do not wait for an earlier disk call. */
+  trace: string[] | undefined
+  #runningCalls = 0
 
   constructor(
     readonly scheduler: Scheduler,
@@ -90,6 +105,16 @@ export class Server implements DiskHost {
 
   later(action: () => void): void {
     this.scheduler.add(this, action)
+  }
+
+  note(event: string): void {
+    this.trace?.push(this.#runningCalls > 0 ? `& ${event}` : event)
+  }
+
+  track(name: string): () => void {
+    this.note(name)
+    this.#runningCalls++
+    return () => this.#runningCalls--
   }
 
   isUnlucky(): boolean {
@@ -104,6 +129,7 @@ export class Server implements DiskHost {
   killProcess(): void {
     drainMicrotasks()
     this.scheduler.cancel(this)
+    this.#runningCalls = 0
     for (const end of this.ends) end.vanish()
     this.primary = undefined
     this.standby = undefined
@@ -133,6 +159,7 @@ export class End implements Link {
     if (this.closeCode) throw new Error('a closed link was used')
     const copy = 'bytes' in message ? { ...message, bytes: Uint8Array.from(message.bytes) } : message
     this.sent.push(copy)
+    this.server.note(message.type)
     this.#transmit(copy)
   }
 

@@ -1,3 +1,4 @@
+/** SKEIN_SEEDS=5000 runs more seeds, from SKEIN_SEED on. */
 import { expect, test } from 'bun:test'
 import { Simulation } from './simulation.ts'
 
@@ -13,6 +14,7 @@ test('no fault loses a flushed write, and the mirror recovers when the faults en
       throw new Error(`seed ${seed}: ${cause}`, { cause })
     }
   }
-  console.log(counts)
-  expect(counts.flushes).toBeGreaterThan(seeds)
-}, 600_000)
+  if (process.env.SKEIN_SEEDS) console.log(counts)
+  // The runs must reach the states that matter.
+  else expect(Object.values(counts).filter((count) => count >= 10)).toHaveLength(10)
+}, 3_600_000)

@@ -50,6 +50,8 @@ export class Simulation {
   readonly #everMounted: Promises[] = []
   /** Servers that are opening or closing their files. */
   readonly #busy = new Set<Server>()
+  /** What the latest check of each disk depended on. Without this, the checks would take most of the time. */
+  readonly #verified = new Map<Server, unknown[]>()
   /** A third server's disk, which may take the standby's place. */
   #spare: SimulatedDisk
   /** Its agent hears nothing, but its mirror process continues. */
@@ -206,11 +208,20 @@ export class Simulation {
     for (const server of this.#servers) {
       const { image, metadata } = server.disk
       if (image.hasConcurrentSyncs || metadata.hasConcurrentSyncs) throw new Error('two syncs of one file overlap')
-      if (server !== this.#volume.primary && !this.#volume.isStandbyCurrent) continue
+      if (server !== this.#volume.primary && !this.#volume.isStandbyCurrent && !this.#isReliedOn(server)) continue
+      const state = [image, image.calls.write, promises, promises?.flushCount]
+      if (this.#verified.get(server)?.every((part, index) => part === state[index])) continue
+      this.#verified.set(server, state)
       // This covers every state that a power cut could leave now.
       promises?.assertKept('a promotable disk', 0, image.durable)
       for (const { offset, bytes } of image.unflushed) promises?.assertKept('a promotable cache', offset, bytes)
     }
+  }
+
+  /** A primary that is not alone may report this standby as in sync at any time, and will not tell it that it is behind. */
+  #isReliedOn(standby: Server): boolean {
+    const [own, theirs] = [durableHeader(this.#volume.primary.disk)!, durableHeader(standby.disk)!]
+    return !own.isAlone && own.peerId === theirs.imageId && theirs.peerId === own.imageId
   }
 
   /** A person may promote an outdated image by force, if it calls itself consistent. */
