@@ -68,6 +68,9 @@ describe('the order of disk calls and messages', () => {
     const first = pair.link
     expect(pair.trace(pair.a, () => void pair.connect())).toBe('hello, begin, finish')
     expect(first.closeCode).toBe('disconnected')
+    const second = pair.link
+    connect(pair.a, pair.b)
+    expect(second.closeCode).toBe('disconnected')
   })
 
   test('in a check, and in the next write', () => {
@@ -250,10 +253,12 @@ describe('a resync', () => {
   test('of a new standby skips holes, and discards what only the standby has', () => {
     const pair = new Pair()
     pair.a.disk.image.overwrite(25, [1, 2, 3])
+    pair.b.disk.image.overwrite(0, [9])
     pair.b.disk.image.overwrite(56, [9])
     pair.start()
     expect(pair.sent('compare', 'write', 'discard')).toEqual([
       { type: 'compare', offset: 0, length: 4 },
+      { type: 'discard', offset: 0, length: 2 },
       { type: 'compare', offset: 24, length: 4 },
       { type: 'write', offset: 24, bytes: bytes(0, 1, 2, 3) },
       { type: 'compare', offset: 56, length: 1 },
@@ -301,7 +306,6 @@ describe('a resync', () => {
       pair.outdate(2)
       const { receiver } = connect(pair.a, pair.b)
       for (let step = 0; step < steps / 2; step++) pair.scheduler.step()
-      // The write holds the turn, so that the end of the resync has to wait for it.
       void pair.primary.write(0, bytes(1))
       for (let step = 0; step < 6; step++) pair.scheduler.step()
       receiver!.close(new MirrorError('disconnected', ''))
@@ -314,6 +318,17 @@ describe('a resync', () => {
       )
       expect(isFlushed).toBe(durableHeader(pair.a.disk)!.isAlone)
     }
+  })
+
+  test('that ends during a new outdating does not take the new permission back', () => {
+    const pair = Pair.inSync()
+    pair.outdate(2)
+    const end = connect(pair.a, pair.b)
+    while (end.sent.at(-1)?.type !== 'finish') expect(pair.scheduler.step()).toBe(true)
+    pair.pause(pair.a)
+    pair.outdate(3)
+    pair.resume()
+    expect(pair.primary.status).toMatchObject({ standby: 'absent', isServing: true, outdatedCount: 3 })
   })
 
   test('that is interrupted in the handshake does not change the peer', () => {
@@ -491,7 +506,7 @@ describe('the metadata file', () => {
   test("has a region's hash at its place", () => {
     const pair = Pair.inSync()
     pair.run(pair.primary.check(1))
-    const sha256 = (data: Uint8Array): Buffer => hash('sha256', data, 'buffer')
+    const sha256 = (data: Uint8Array): Buffer<ArrayBuffer> => Buffer.from(hash('sha256', data, 'buffer'))
     const expected = sha256(Buffer.concat([0, 1, 2].map(() => sha256(bytes(0, 0)))))
     const { durable } = pair.a.disk.metadata
     expect([durable[12288], Buffer.from(durable.subarray(16384 + 32, 16384 + 64))]).toEqual([0b10, expected])
@@ -550,13 +565,12 @@ describe('a check', () => {
   test.each(['a', 'b'] as const)('repairs %s, also if it cannot be read, and stores the right hash', (damaged) => {
     const pair = checkedPair()
     const { image } = pair[damaged].disk
-    const checks = (): unknown[] => [0, 1, 0].map((region) => pair.run(pair.primary.check(region)).value)
-    const verdicts = [damaged === 'a' ? 'primary-repaired' : 'standby-repaired', 'equal', 'equal']
+    const check = (): unknown => pair.run(pair.primary.check(0)).value
+    const verdict = damaged === 'a' ? 'primary-repaired' : 'standby-repaired'
     image.durable[2] = 9
-    expect(checks()).toEqual(verdicts)
-    expect(pair.diskCalls(checks)).toEqual({})
+    expect([check(), pair.diskCalls(check), check()]).toEqual([verdict, {}, 'equal'])
     image.badSector = 5
-    expect([checks(), image.durable.subarray(0, 6)]).toEqual([verdicts, bytes(1, 2, 3, 4, 0, 0)])
+    expect([check(), image.durable.subarray(0, 6)]).toEqual([verdict, bytes(1, 2, 3, 4, 0, 0)])
   })
 
   test('does not repair the primary with bytes that differ from the inspected ones', () => {

@@ -92,6 +92,8 @@ export class Server implements DiskHost {
   primary: Primary | undefined
   standby: Standby | undefined
   readonly ends = new Set<End>()
+  /** The reasons for which its links have been closed. */
+  readonly closeCodes = new Set<MirrorErrorCode>()
   /** If set, receives each disk call and sent message. `&` marks those that do not wait for an earlier disk call. */
   trace: string[] | undefined
   #runningCalls = 0
@@ -165,8 +167,8 @@ export class End implements Link {
 
   close({ code }: MirrorError): void {
     if (this.closeCode) throw new Error('a link was closed twice')
-    this.closeCode = code ?? 'protocol'
-    if (!code) throw new Error('a link was closed because of a bug')
+    this.closeCode = code
+    this.server.closeCodes.add(code)
     this.vanish()
   }
 

@@ -35,6 +35,7 @@ interface Mount {
 const maxRunningRequests = 5
 /** The only reasons for which a request may fail. */
 const stops: MirrorErrorCode[] = ['closed', 'disk-failed']
+const closeReasons: MirrorErrorCode[] = [...stops, 'disconnected', 'disk-full', 'old-epoch', 'unpaired']
 
 export class Simulation {
   /** How often each interesting thing has happened, to show that the runs reach it. */
@@ -54,8 +55,9 @@ export class Simulation {
   readonly #verified = new Map<Server, unknown[]>()
   /** A third server's disk, which may take the standby's place. */
   #spare: SimulatedDisk
-  /** Its agent hears nothing, but its mirror process continues. */
-  #cutOff: Server | undefined
+  /** This server's agent hears nothing, and keeps acting on its last view. */
+  #cutOff: { server: Server; view: Volume } | undefined
+  readonly #epochs = new Map<SimulatedDisk, number>()
   #nextValue = 0
   #violation: unknown
 
@@ -111,7 +113,7 @@ export class Simulation {
     const some = (weight: number): number => weight * random.pick([0, 0, 1, 3])
     const events: [weight: number, event: (server: Server) => void][] = [
       [random.pick([10, 30, 60]), (server) => this.#request(server)],
-      [20, (server) => server !== this.#cutOff && this.#reconcile(server, this.#volume)],
+      [20, (server) => this.#reconcile(server, server === this.#cutOff?.server ? this.#cutOff.view : this.#volume)],
       [some(2), (server) => this.#reconcile(server, random.pick(this.#volumes.slice(-4)))],
       [some(5), (server) => server.primary?.sweep()],
       [some(3), (server) => this.#checkRegion(server)],
@@ -156,6 +158,8 @@ export class Simulation {
     const { primary: server, isStandbyCurrent } = this.#volume
     const mount = this.#mounts.get(server)
     if (!isStandbyCurrent || mount?.primary.status.standby !== 'in-sync') throw new Error('the mirror does not recover')
+    for (const code of this.#servers.flatMap(({ closeCodes }) => [...closeCodes]))
+      if (!closeReasons.includes(code)) throw new Error(`a link was closed with the code ${code}`)
     if (mount.runningRequests > 0) throw new Error('a request never finishes')
 
     for (let round = 0; round < 3; round++) {
@@ -208,6 +212,9 @@ export class Simulation {
     for (const server of this.#servers) {
       const { image, metadata } = server.disk
       if (image.hasConcurrentSyncs || metadata.hasConcurrentSyncs) throw new Error('two syncs of one file overlap')
+      const epoch = durableHeader(server.disk)?.epoch ?? -1
+      if (epoch < (this.#epochs.get(server.disk) ?? 0)) throw new Error('an image has forgotten its epoch')
+      this.#epochs.set(server.disk, epoch)
       if (server !== this.#volume.primary && !this.#volume.isStandbyCurrent && !this.#isReliedOn(server)) continue
       const state = [image, image.calls.write, promises, promises?.flushCount]
       if (this.#verified.get(server)?.every((part, index) => part === state[index])) continue
@@ -367,7 +374,7 @@ export class Simulation {
   #failOver(): void {
     const { primary, epoch, isStandbyCurrent } = this.#volume
     if (!isStandbyCurrent) return
-    this.#cutOff = this.#random.chance(0.5) ? primary : undefined
+    this.#cutOff = this.#random.chance(0.5) ? { server: primary, view: this.#volume } : undefined
     const staysCurrent = this.#random.chance(0.5)
     this.#record({
       primary: this.#other(primary),
