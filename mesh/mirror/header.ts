@@ -42,7 +42,7 @@ export function encodeHeader(header: Header): Uint8Array {
 /** Undefined if the copy is damaged. Throws if a later release wrote it. */
 export function decodeHeader(bytes: Uint8Array): Header | undefined {
   const [, format, checksum, json = ''] =
-    /^skein-mirror (\d+) (\d+) ([^\n]*)\n/.exec(Buffer.from(bytes).toString()) ?? []
+    /^skein-mirror (\d+) (\d+) ([^\n]*)\n/.exec(new TextDecoder().decode(bytes)) ?? []
   if (Number(checksum) !== Bun.hash.crc32(json)) return undefined
   if (format !== '1') throw new MirrorError('unreadable', `the mirror's metadata has format ${format}; upgrade Skein`)
   return JSON.parse(json) as Header

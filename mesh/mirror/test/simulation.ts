@@ -16,6 +16,8 @@ import { connect, durableHeader, geometry, limits, newDisk, Scheduler, Server } 
 /** The Volume object. It changes atomically, as by compare-and-swap. */
 interface Volume {
   primary: Server
+  /** The primary's disk. A server with another disk stands for a third server. */
+  disk: SimulatedDisk
   epoch: number
   isStandbyCurrent: boolean
   outdatedCount: number
@@ -55,8 +57,8 @@ export class Simulation {
   readonly #verified = new Map<Server, unknown[]>()
   /** A third server's disk, which may take the standby's place. */
   #spare: SimulatedDisk
-  /** This server's agent hears nothing, and keeps acting on its last view. */
-  #cutOff: { server: Server; view: Volume } | undefined
+  /** These agents hear nothing, and keep acting on an old view. */
+  readonly #oldViews = new Map<Server, Volume>()
   readonly #epochs = new Map<SimulatedDisk, number>()
   #nextValue = 0
   #violation: unknown
@@ -69,7 +71,7 @@ export class Simulation {
     const first = new Server(scheduler, this.#usedDisk(true))
     this.#servers = [first, new Server(scheduler, this.#usedDisk(false))]
     this.#spare = this.#usedDisk(false)
-    this.#volumes = [{ primary: first, epoch: 1, isStandbyCurrent: false, outdatedCount: 1 }]
+    this.#volumes = [{ primary: first, disk: first.disk, epoch: 1, isStandbyCurrent: false, outdatedCount: 1 }]
   }
 
   run(): void {
@@ -113,13 +115,14 @@ export class Simulation {
     const some = (weight: number): number => weight * random.pick([0, 0, 1, 3])
     const events: [weight: number, event: (server: Server) => void][] = [
       [random.pick([10, 30, 60]), (server) => this.#request(server)],
-      [20, (server) => this.#reconcile(server, server === this.#cutOff?.server ? this.#cutOff.view : this.#volume)],
+      [20, (server) => this.#reconcile(server, this.#oldViews.get(server) ?? this.#volume)],
       [some(2), (server) => this.#reconcile(server, random.pick(this.#volumes.slice(-4)))],
       [some(5), (server) => server.primary?.sweep()],
       [some(3), (server) => this.#checkRegion(server)],
       [some(0.5), () => this.#outdate()],
       [some(0.5), () => this.#failOver()],
       [some(0.1), () => this.#replaceStandby()],
+      [some(0.3), (server) => this.#restartWithOldView(server)],
       [some(0.3), (server) => this.#connect(server)],
       [some(0.7), (server) => this.#cutLinks(server)],
       [some(0.3), (server) => this.#crash([server], 'killProcess')],
@@ -145,7 +148,7 @@ export class Simulation {
 
   /** The agents cannot outdate the standby any more, so a mirror must also resume without a quorum. */
   #calm(): Mount {
-    this.#cutOff = undefined
+    this.#oldViews.clear()
     this.#scheduler.paused.clear()
     for (const server of this.#servers) {
       server.errorRate = 0
@@ -255,7 +258,7 @@ export class Simulation {
   #reconcile(server: Server, view: Volume): void {
     if (this.#busy.has(server)) return
     const mount = this.#mounts.get(server)
-    const isPrimary = view.primary === server
+    const isPrimary = view.disk === server.disk
     // Only a later epoch stops a primary. Stale views are otherwise passed on blindly.
     if (mount && (mount.primary.status.stopReason || view.epoch > mount.epoch)) this.#close(server)
     else if (mount) {
@@ -374,10 +377,11 @@ export class Simulation {
   #failOver(): void {
     const { primary, epoch, isStandbyCurrent } = this.#volume
     if (!isStandbyCurrent) return
-    this.#cutOff = this.#random.chance(0.5) ? { server: primary, view: this.#volume } : undefined
+    if (this.#random.chance(0.5)) this.#oldViews.set(primary, this.#volume)
     const staysCurrent = this.#random.chance(0.5)
     this.#record({
       primary: this.#other(primary),
+      disk: this.#other(primary).disk,
       epoch: epoch + 1,
       isStandbyCurrent: staysCurrent,
       outdatedCount: staysCurrent ? 0 : 1,
@@ -391,6 +395,11 @@ export class Simulation {
     this.#crash([server], 'killProcess')
     ;[server.disk, this.#spare] = [this.#spare, server.disk]
     this.#count('replaced standbys')
+  }
+
+  #restartWithOldView(server: Server): void {
+    this.#crash([server], 'killProcess')
+    this.#oldViews.set(server, this.#volumes.findLast(({ epoch }) => epoch < this.#volume.epoch) ?? this.#volume)
   }
 
   #cutLinks(server: Server): void {
