@@ -10,6 +10,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/data/history/model/operation-message.ts': [3, 'messages of operations in the replicated log'],
   'agent/feature/network/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
   'api/server/pod/pod-streams.ts': [1, 'a tunnel is reset with a text only'],
+  'mesh/mirror/header.ts': [1, 'the header of a metadata file'],
   'mesh/tunnel/refusal.ts': [1, 'a tunnel is refused with a text only'],
 
   // Texts of other programs that come without a code.
