@@ -2,7 +2,7 @@ import { type Clock, systemClock } from '../clock/clock.ts'
 import { Consensus, type ConsensusOptions } from '../consensus/consensus.ts'
 import type { MemberSource } from '../consensus/members.ts'
 import type { Links } from '../link/links.ts'
-import { knownFeatureLevel } from '../log/codec/feature-level.ts'
+import { previousFeatureLevel } from '../log/codec/feature-level.ts'
 import type { MemberLog } from '../log/member-log.ts'
 import type { Logger } from '../logger/logger.ts'
 import { classIn } from '../store/operation.ts'
@@ -37,7 +37,7 @@ export interface StoreOptions extends Pick<ReplicatedStoreOptions, 'retention' |
   createsLog: boolean
   /** Whether this node has opened a log before. It then does not replace a missing log with an empty one. */
   hadLog?: boolean
-  /** The feature level of a new log. The default is the level of this release. */
+  /** The least feature level of a new log. The default is the previous release's, because a restore also begins a new log. */
   newLogLevel?: number
   /** Runs between the opening of the log and that of the store. */
   logOpened?(log: MemberLog): Promise<void>
@@ -110,7 +110,7 @@ export class Replication {
     prepare: (opened: OpenStore) => Promise<Prepared>,
   ): Promise<OpenStore & Prepared> {
     const { files, log: logger, failed } = this.#options
-    const { retention, attribute, observer, viewSetAside, outvoted, newLogLevel = knownFeatureLevel } = options
+    const { retention, attribute, observer, viewSetAside, outvoted, newLogLevel = previousFeatureLevel } = options
     this.#listeners = { viewSetAside }
     const log = await this.consensus.open(options.createsLog, options.hadLog)
     await options.logOpened?.(log)

@@ -105,6 +105,7 @@ export function describeRecording(recording: Recording): void {
       await startWithOldKubeconfig(restored)
       await expectWhole(restored)
       await expectMigrated(restored)
+      expect(await featureLevelOf(restored)).toBe(previousFeatureLevel)
     })
   })
 }
