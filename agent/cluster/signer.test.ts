@@ -139,7 +139,7 @@ test('what a node of an earlier release stored is neither approved nor signed: i
   await write('approved', [{ type: 'Approved', status: 'True', reason: 'Test' }])
   for (const name of ['own', 'approved']) {
     const { status } = await once(name, (one) => one.status?.conditions?.at(-1)?.type === 'Failed')
-    expect(status?.conditions?.at(-1)?.message).toContain('earlier release')
+    expect(status?.conditions?.at(-1)?.message).toContain('not verified')
     expect(status?.certificate).toBeUndefined()
   }
 })

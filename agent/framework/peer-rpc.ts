@@ -1,5 +1,5 @@
 /**
- * How nodes ask each other: one tunnel for each call. Nodes of earlier releases are peers, so a call's purpose and encoding never
+ * How nodes ask each other: one tunnel for each call. Nodes of the previous release are peers, so a call's purpose and encoding never
  * change, and fields are only added. Raw byte streams, such as exec and port-forward, use tunnels directly.
  */
 

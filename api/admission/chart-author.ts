@@ -40,7 +40,7 @@ function vouchesForSource({ object, current }: AdmissionRequest): boolean {
   return !current || approvesCrds(current) || sourceOf(object!.spec) !== sourceOf(current.spec)
 }
 
-/** Whether a cluster administrator stands behind a SiteStack. Earlier releases drop this field when they record an author. */
+/** Whether a cluster administrator stands behind a SiteStack. */
 export function approvesCrds({ metadata }: KubernetesObject): boolean {
   try {
     return JSON.parse(metadata?.annotations?.[authorAnnotation] ?? '{}').approvesCrds === true

@@ -67,15 +67,13 @@ describe.each([
     await lab.close()
   })
 
-  test('a user is revoked, which is the first thing to raise the feature level', async () => {
+  test('a user is revoked', async () => {
     for (const user of ['alice', 'bob']) await Bun.write(pathOf(user), await server.ask('kubeconfig', '--user', user))
-    expect(await server.kubectl(['get', '--raw=/metrics'])).toMatch(/^skein_feature_level [1-5]$/m)
     await server.ask('user', 'revoke', 'alice')
     expect([await hasAccess('alice'), await hasAccess('bob')]).toEqual([false, true])
   })
 
-  test('Secrets are encrypted, and their past is erased', async () => {
-    expect(exposed()).not.toEqual([])
+  test('Secrets are encrypted, and their history can be erased', async () => {
     await server.ask('secrets', 'encrypt', '--forget-history')
     expect([await secretsOn(server), exposed()]).toEqual([secretsBefore, []])
   })

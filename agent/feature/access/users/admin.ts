@@ -14,7 +14,6 @@ import type { UserCertificates } from './user-certificates.ts'
 export interface UserAdminOptions {
   ledger: Ledger
   certificates: UserCertificates
-  /** Throws if a node is too old to enforce a revocation. */
   /** Sends a revocation to all other nodes, and returns the names of those that did not confirm it. */
   broadcast(change: UserChange): Promise<string[]>
   leftoversOf(name: string): Promise<Leftover[]>

@@ -1,6 +1,6 @@
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { tableText } from '../../../framework/command/table-text.ts'
-import { CommandError, type CommandGroup, type Subcommand } from '../../../framework/command.ts'
+import type { CommandGroup, Subcommand } from '../../../framework/command.ts'
 import { addPoolCall, enablePoolsCall, listPoolsCall, type PoolList, removePoolCall } from './rpc.ts'
 
 const add: Subcommand<RunningNodeFlags & { site?: string }> = {
@@ -19,10 +19,6 @@ const add: Subcommand<RunningNodeFlags & { site?: string }> = {
   },
   async run(flags, [name = '', ...addresses], context) {
     const pool = await askNode(flags, addPoolCall, { name, addresses, site: flags.site })
-    if (pool.site !== flags.site)
-      throw new CommandError(
-        `the node is too old for --site, so the pool serves all sites: run skein pool remove ${name} --force, and upgrade the node`,
-      )
     const text = `Services of type LoadBalancer${pool.site ? ` in the protected namespaces of ${pool.site}` : ''} now get addresses from the pool ${name}`
     context.print(context.output === 'json' ? JSON.stringify(pool, undefined, 2) : text)
     return 0

@@ -76,7 +76,7 @@ export const helmNodeLabel = 'skein.local/helm'
 /** k3s's controller also claims a HelmChart with this annotation, and ignores those that others have claimed. */
 export const managedByAnnotation = 'helmcharts.cattle.io/managed-by'
 export const controllerName = 'skein'
-/** Followed by the stack's name. Earlier releases take it for another controller, and leave the HelmChart alone. */
+/** Followed by the stack's name. */
 const stackManager = 'skein-stack/'
 
 export const accountName = (chart: string): string => `helm-${chart}`
