@@ -66,6 +66,8 @@ export function parseConfig(file: string, source: Omit<ConfigText, 'hasCrlf'>, k
     if (!isScalar(pair.key)) throw refusal(line, expectedPair)
     const typed = String(pair.key.value)
     const key = typed.replace(/\+$/, '')
+    // `skein install` of an earlier release stored this key, although only the first start of a cluster used it.
+    if (key === 'disable-secrets-encryption') continue
     const appends = key !== typed
     const option = keys.get(key)
     if (option === undefined && k3sKey(key)) {

@@ -1,5 +1,4 @@
 import { backupSettings } from './backup-settings.ts'
-import { configKeys } from './config-keys.ts'
 import type { Migration } from './migration.ts'
 import { raftLog } from './raft-log.ts'
 import { safeguards } from './safeguards.ts'
@@ -7,15 +6,7 @@ import { secretsEncryption } from './secrets-encryption.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
 
 /** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
-export const migrations: readonly Migration[] = [
-  configKeys,
-  raftLog,
-  secretsEncryption,
-  safeguards,
-  backupSettings,
-  siteArpTargets,
-]
+export const migrations: readonly Migration[] = [raftLog, secretsEncryption, safeguards, backupSettings, siteArpTargets]
 
-export const configMigrations = migrations.filter((migration) => 'migrateConfig' in migration)
 export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)
 export const objectMigrations = migrations.filter((migration) => 'plan' in migration)

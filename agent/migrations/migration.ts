@@ -1,4 +1,4 @@
-/** The kinds of migration. Each is one-way and idempotent, and has a test on recorded data of the release that needs it. */
+/** The two kinds of migration. Each is one-way and idempotent, and has a test on recorded data of the release that needs it. */
 
 import type { Client } from '../../api/client/client.ts'
 import type { ClusterView } from '../../api/resource/definition.ts'
@@ -7,12 +7,6 @@ import type { NodeKey } from '../../mesh/identity/node-key.ts'
 import type { Logger } from '../../mesh/logger/logger.ts'
 import type { Store } from '../../mesh/store/store.ts'
 import type { DataDirectory } from '../framework/data-directory.ts'
-
-/** Runs at each start of a node, before its configuration file is parsed. */
-export interface ConfigMigration {
-  name: string
-  migrateConfig(file: string): Promise<void>
-}
 
 export interface MigratedNode {
   directory: DataDirectory
@@ -62,4 +56,4 @@ export interface ObjectMigration {
   objections?(cluster: MigratedCluster): string[] | Promise<string[]>
 }
 
-export type Migration = ConfigMigration | FileMigration | ObjectMigration
+export type Migration = FileMigration | ObjectMigration

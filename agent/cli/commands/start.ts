@@ -3,7 +3,6 @@ import { raisePriority } from '../../../mesh/thread/priority.ts'
 import { isMember, otherNode, otherNodeReason, plannedStartMode } from '../../cluster/first-start.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import { NodeFencedError } from '../../cluster/recovery/disk-guard.ts'
-import { defaultConfigFile } from '../../config/location.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/access/lock/index.ts'
 import { logIgnoredOptions, withK3sOptions } from '../../feature/applications/k3s/index.ts'
@@ -16,7 +15,6 @@ import { prepareHost } from '../../host/settings/host-settings.ts'
 import { notifySystemd } from '../../host/systemd/notify.ts'
 import { permanentFailure } from '../../host/systemd/unit.ts'
 import { startWatchdog } from '../../host/systemd/watchdog.ts'
-import { configMigrations } from '../../migrations/list.ts'
 import { type Node, startNode } from '../../node/node.ts'
 import type { NodeOptions } from '../../node/node-options.ts'
 import { withClusterSettings } from '../flags/cluster-settings.ts'
@@ -47,7 +45,6 @@ export const command: CommandModule<NodeFlags> = {
   },
   /** Runs until SIGTERM or SIGINT; a second signal ends it at once. */
   async run(flags, _args, context) {
-    for (const migration of configMigrations) await migration.migrateConfig(context.configFile ?? defaultConfigFile())
     const configuration = readConfiguration(context.configFile, undefined)
     const given = settingsOf(flags, settingKeys)
     const options = checkedOptions(configuration.entries, given, context.isTerminal)
