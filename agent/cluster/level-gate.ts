@@ -1,6 +1,7 @@
 import type { Consensus } from '../../mesh/consensus/consensus.ts'
 import type { Lagging } from '../../mesh/consensus/voter-controller.ts'
-import { knownFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
+import { knownFeatureLevel, previousFeatureLevel } from '../../mesh/log/codec/feature-level.ts'
+import { UnknownPurposeError } from '../../mesh/tunnel/refusal.ts'
 import type { Tunnels } from '../../mesh/tunnel/tunnels.ts'
 import { AdminRefusal } from '../framework/admin-rpc.ts'
 import { PeerCall } from '../framework/peer-rpc.ts'
@@ -17,6 +18,8 @@ interface LevelRequest {
 }
 
 const requireLevelCall = new PeerCall<LevelRequest, Lagging[]>('require-level', 30_000)
+/** The same for a level above the previous release's. A leader of 0.6.0 would raise a level that it cannot read, so it must not get this call. */
+const confirmLevelCall = new PeerCall<LevelRequest, Lagging[]>('confirm-level', 30_000)
 
 interface LevelGateOptions {
   consensus: Pick<Consensus, 'requireLevel' | 'featureLevel'> & { status: Pick<Consensus['status'], 'role' | 'leader'> }
@@ -32,7 +35,8 @@ export class LevelGate {
 
   constructor(options: LevelGateOptions) {
     this.#options = options
-    requireLevelCall.serve(options.tunnels, (request) => options.consensus.requireLevel(request.level, request))
+    for (const call of [requireLevelCall, confirmLevelCall])
+      call.serve(options.tunnels, (request) => options.consensus.requireLevel(request.level, request))
   }
 
   /** Whether the upgrade to this release is confirmed. Until then, nothing may be stored that the previous release would misread. */
@@ -62,7 +66,11 @@ export class LevelGate {
     const { role, leader } = consensus.status
     if (role === 'leader') return consensus.requireLevel(request.level, request)
     if (leader === null) throw new AdminRefusal('the cluster has no leader: check "skein status", then try again')
-    return requireLevelCall.ask(tunnels, leader, request)
+    if (request.level <= previousFeatureLevel) return requireLevelCall.ask(tunnels, leader, request)
+    return confirmLevelCall.ask(tunnels, leader, request).catch((error: unknown) => {
+      if (error instanceof UnknownPurposeError) return [{ id: leader, isOlder: true }]
+      throw error
+    })
   }
 }
 

@@ -107,6 +107,15 @@ test('a failed write is repeated, and the node does not count as migrated meanwh
   expect(await migrator().hasRun()).toBe(false)
 })
 
+test('a leader of an older release is not asked for a level that it cannot read', async () => {
+  const { featureLevel } = node.log
+  const failure = await failureOf(migrator({ unsupportedLeader: () => 's3' }).run())
+  expect([(failure as Error).message, node.log.featureLevel]).toEqual([
+    expect.stringContaining('upgrade s3 to'),
+    featureLevel,
+  ])
+})
+
 test('a node of an older release is named, but an unconfirmed upgrade to the previous release ends no trial', async () => {
   announced = previousFeatureLevel - 1
   const { revision } = node.store

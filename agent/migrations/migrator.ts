@@ -10,6 +10,8 @@ import { migratedKey, migrationKeys } from './state.ts'
 export interface MigratorOptions extends Omit<MigratedCluster, 'isConfirmed'> {
   migrations: readonly ObjectMigration[]
   levels: Pick<LevelGate, 'isConfirmed' | 'raise'>
+  /** The leader's name, if it runs a release before the previous one. It would raise a level that it cannot read. */
+  unsupportedLeader?(): string | undefined
   /** Whether `skein upgrade` is trying this release, and can still return to the previous one. */
   isOnTrial: boolean
   log: Logger
@@ -69,13 +71,15 @@ export class Migrator {
   }
 
   async #raiseLevel(): Promise<void> {
-    const { levels, isOnTrial } = this.#options
+    const { levels, isOnTrial, unsupportedLeader } = this.#options
+    const upgradeFirst = (nodes: string): string =>
+      `upgrade ${nodes} to the previous minor release first, and confirm that upgrade`
+    const leader = unsupportedLeader?.()
+    if (leader !== undefined) throw new LevelRefused(upgradeFirst(leader))
     let obstacles = await levels.raise(previousFeatureLevel)
     // Nodes of 0.6.0 announce level 10 while their own upgrade is unconfirmed. A trial has already checked their versions, and level 11
     // only keeps 0.5.0 out. The leader raises it when they are upgraded.
     if (isOnTrial && obstacles.length > 0) obstacles = await levels.raise(previousFeatureLevel - 1)
-    const upgradeFirst = (nodes: string): string =>
-      `upgrade ${nodes} to the previous minor release first, and confirm that upgrade`
     if (obstacles.length > 0) throw new LevelRefused(remedyFor(obstacles, upgradeFirst))
   }
 

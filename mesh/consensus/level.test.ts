@@ -90,6 +90,7 @@ test('a level that the leader or another member holds back is raised when both l
   other.consensus.heldLevel = undefined
   while ((await leader.consensus.requireLevel(known)).length > 0) await Bun.sleep(5)
   expect(leader.log.featureLevel).toBe(known)
+  expect(await leader.consensus.requireLevel(known + 1)).toEqual([{ id: '1', isOlder: true }])
 })
 
 test('a member that has just joined holds a level back, however long the leader has led', async () => {

@@ -106,6 +106,7 @@ export class VoterController {
 
   #lagging(level: number): Lagging[] {
     const { self, source, clock, heardMs, heldLevel } = this.#options
+    if ((this.#options.knownFeatureLevel ?? knownFeatureLevel) < level) return [{ id: self, isOlder: true }]
     if ((heldLevel?.() ?? Infinity) < level) return [{ id: self, isOlder: true, isHeld: true }]
     const { sinceMs } = this.#leadership!
     const reports = this.#options.reports()

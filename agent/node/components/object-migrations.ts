@@ -1,21 +1,28 @@
 import type { LocalApi } from '../../../api/local/local-api.ts'
 import { resourcePrefix } from '../../../api/resource/cache/key.ts'
-import { configmaps } from '../../../api/schema/generated/resources.ts'
+import type { ClusterView } from '../../../api/resource/definition.ts'
+import { configmaps, nodes } from '../../../api/schema/generated/resources.ts'
+import type { Node } from '../../../api/schema/generated/types/core-v1.ts'
+import { previousFeatureLevel } from '../../../mesh/log/codec/feature-level.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Mesh } from '../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../cluster/cluster.ts'
-import { isOnTrial, TrialRefused } from '../../feature/operations/upgrade/index.ts'
+import { isOnTrial, skippedRelease, TrialRefused } from '../../feature/operations/upgrade/index.ts'
 import type { DataDirectory } from '../../framework/data-directory.ts'
 import type { Started } from '../../framework/feature.ts'
 import type { RunningFeatures } from '../../framework/lifecycle/running-features.ts'
 import { Reconciler } from '../../framework/reconciler.ts'
+import { release } from '../../framework/release.ts'
 import { settingsNamespace } from '../../framework/settings.ts'
 import { objectMigrations } from '../../migrations/list.ts'
 import { LevelRefused, MigrationRefused, Migrator } from '../../migrations/migrator.ts'
+import { reportOf } from '../../network/ownership/node-report.ts'
 
 interface Needs {
   assignment: NodeAssignment
   directory: DataDirectory
+  mesh: Mesh
   cluster: OpenCluster
   localApi: LocalApi
   running: RunningFeatures
@@ -39,6 +46,7 @@ export async function start(node: Needs): Promise<Started<{ migrateObjects(): vo
     store: cluster.store,
     nodeName: node.assignment.nodeName,
     levels: cluster.levels,
+    unsupportedLeader: () => unsupportedLeader(node.mesh, view),
     isOnTrial,
     log,
   })
@@ -77,4 +85,14 @@ export async function start(node: Needs): Promise<Started<{ migrateObjects(): vo
       void reconciler.stop()
     },
   }
+}
+
+/** A Node keeps its old version until its agent has started, but a leader of this release raises the level by itself. */
+function unsupportedLeader(mesh: Mesh, view: ClusterView): string | undefined {
+  const { role, leader, featureLevel } = mesh.consensus.status
+  if (role === 'leader' || leader === null || featureLevel >= previousFeatureLevel) return undefined
+  const name = mesh.nameOf(leader) ?? leader
+  const node = view.get(nodes, '', name)?.object as Node | undefined
+  const version = node && reportOf(node).version
+  return version && skippedRelease(version, release.version) ? name : undefined
 }

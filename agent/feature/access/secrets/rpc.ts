@@ -3,7 +3,8 @@ import { field } from '../../../framework/request-schema.ts'
 
 /** Also the JSON output of `skein secrets`. */
 export interface EncryptionStatus {
-  state: 'rewriting' | 'enabled'
+  /** Only a node of release 0.6.0 reports `disabled`. */
+  state: 'disabled' | 'rewriting' | 'enabled'
   /** The number of the key that encrypts new writes. */
   key: number
   secrets: SecretCounts

@@ -1,6 +1,7 @@
 import type { EncryptionStatus } from './rpc.ts'
 
 export function statusText({ state, key, secrets, unencryptedUntil, erasure }: EncryptionStatus): string {
+  if (state === 'disabled') return 'Secrets are not encrypted at rest. To encrypt them, upgrade the cluster.'
   const total = secrets.activeKey + secrets.earlierKey + secrets.unencrypted
   const lines = [
     `Secrets are ${state === 'rewriting' ? 'being ' : ''}encrypted with key ${key} (${secrets.activeKey} of ${total}).`,

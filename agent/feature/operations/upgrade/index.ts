@@ -1,5 +1,6 @@
 export { combineSettings, type StartSettings } from './node-settings/combine.ts'
 export { superviseSettings } from './node-settings/launch.ts'
 export { valuesAtStart } from './node-settings/stored.ts'
+export { skippedRelease } from './plan/skew.ts'
 export { restartForUpgrade, superviseUpgrade } from './switch/launch.ts'
 export { isOnTrial, RestartRequested, restart, TrialRefused } from './switch/process.ts'

@@ -39,11 +39,16 @@ test('a protected cluster that was upgraded by hand can go back until the upgrad
   await install(previous)
   expect(await featureLevelOf(first)).toBe(previousFeatureLevel)
 
-  await install(builtExecutable, [first])
-  await expect(first.ask('upgrade', 'confirm')).rejects.toThrow()
-  expect(await featureLevelOf(first)).toBe(previousFeatureLevel)
+  // In the manual's order, the leader is the last node of the previous release.
+  await until('a leader is known', async () => Boolean((await first.status())?.quorum?.leader))
+  const leaderName = (await first.status())!.quorum!.leader
+  const leader = cluster.servers.find(({ name }) => name === leaderName)!
+  const followers = cluster.servers.filter((server) => server !== leader)
+  await install(builtExecutable, followers)
+  await expect(followers[0]!.ask('upgrade', 'confirm')).rejects.toThrow(`finish the upgrade on ${leader.name}`)
+  expect(await featureLevelOf(leader)).toBe(previousFeatureLevel)
 
-  await install(builtExecutable, cluster.servers.slice(1))
+  await install(builtExecutable, [leader])
   await until('the confirmation is accepted', () => first.ask('upgrade', 'confirm').then(Boolean, () => false))
   for (const server of cluster.servers)
     await untilEqual(`the level on ${server.name}`, () => featureLevelOf(server), knownFeatureLevel)
