@@ -123,6 +123,8 @@ test('actionlint accepts the workflows', async () => {
     'github.com/rhysd/actionlint/cmd/actionlint',
     '-shellcheck=',
     '-pyflakes=',
+    // actionlint 1.7.12 is older than this runner image.
+    '-ignore=label "ubuntu-26.04" is unknown',
   ]
   expect(await output([...command, ...files], { timeoutMs: 900_000 })).toBe('')
 }, 900_000)

@@ -81,6 +81,7 @@ test('a cluster comes back from its snapshot alone, on a fresh server, in a new 
     operations: { ...keyring.operations, generation: 2, lineageSeed: expect.any(String) },
   })
   expect(await readAssignment(paths.assignment)).toEqual({
+    featureLevel: 1,
     ...assignment,
     nodeName: 'fresh',
     nodeNumber: 0,
