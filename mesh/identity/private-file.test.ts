@@ -29,11 +29,11 @@ test('a file that others can read or own is refused, and the message says what t
   const path = join(directory, 'secret')
   await writePrivateFile(path, 'one')
   await chmod(path, 0o640)
-  expect(readPrivateFile(path)).rejects.toThrow(/mode 640.*chmod 600/)
+  await expect(readPrivateFile(path)).rejects.toThrow(/mode 640.*chmod 600/)
   await chmod(path, 0o600)
   if (!hasRoot) return
   await chown(path, 12345, 0)
-  expect(readPrivateFile(path)).rejects.toThrow(/belongs to user 12345/)
+  await expect(readPrivateFile(path)).rejects.toThrow(/belongs to user 12345/)
 })
 
 test('a directory in which all may write is refused, and the message says what to do', async () => {

@@ -93,13 +93,13 @@ test('a key that is not allowed is closed after the handshake and never handed o
 test('another peer under the same URL is noticed', async () => {
   const { url } = listen(() => true)
   const wanted = NoiseSecretStream.keyPair().publicKey
-  expect(dialWebSocket(url, clientKeys, wanted, 5000)).rejects.toThrow()
+  await expect(dialWebSocket(url, clientKeys, wanted, 5000)).rejects.toThrow()
 })
 
 test('nobody there: one clear error', async () => {
   const { listener, url } = listen(() => true)
   await listener.close()
-  expect(dialWebSocket(url, clientKeys, serverKeys.publicKey, 60_000)).rejects.toThrow(/cannot be reached/)
+  await expect(dialWebSocket(url, clientKeys, serverKeys.publicKey, 60_000)).rejects.toThrow(/cannot be reached/)
 })
 
 test('a handshake that never comes is ended, and more than the limit are refused', async () => {

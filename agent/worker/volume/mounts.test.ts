@@ -26,7 +26,7 @@ const mountsOf = (volumeMount: object, privileged = false, path = directory) => 
 
 test('mounts that reach the host are for privileged containers', async () => {
   const propagated = { mountPropagation: 'Bidirectional' }
-  expect(mountsOf(propagated)).rejects.toThrow('available only to privileged containers')
+  await expect(mountsOf(propagated)).rejects.toThrow('available only to privileged containers')
   const [mount] = await mountsOf(propagated, true)
   expect(mount!.propagation).toBe(MountPropagation.PROPAGATION_BIDIRECTIONAL)
 })
