@@ -30,10 +30,10 @@ testIf(getPriority() === 0, 'needs nice 0')(
 )
 
 /** Creates numbered objects until told to end; gives the names of those that were acknowledged. */
-function startWriter(): { end(): Promise<string[]> } {
+function startWriter(): { next(): Promise<void>; end(): Promise<string[]> } {
   let isEnding = false
+  const acknowledged: string[] = []
   const work = async () => {
-    const acknowledged: string[] = []
     for (let number = 0; !isEnding; number++) {
       const name = `written-${number}`
       const args = ['create', 'configmap', name, `--from-literal=number=${number}`]
@@ -44,6 +44,10 @@ function startWriter(): { end(): Promise<string[]> } {
   }
   const done = work()
   return {
+    next() {
+      const { length } = acknowledged
+      return until('a write is acknowledged', () => acknowledged.length > length)
+    },
     end() {
       isEnding = true
       return done
@@ -71,7 +75,7 @@ test(`kill -9 of the agent ${rounds} times: nothing acknowledged is lost, no con
     await changing
     await server.start()
     // Some rounds kill it while it starts, which is when what was left is put in order.
-    if (round % 3 !== 0) await server.ready()
+    if (round % 3 !== 0) await server.ready().then(writer.next)
   }
   await server.ready()
   const acknowledged = await writer.end()
@@ -81,7 +85,7 @@ test(`kill -9 of the agent ${rounds} times: nothing acknowledged is lost, no con
   await server.kubectl(['rollout', 'status', 'deployment/web', '--timeout=150s'])
   const names = (await server.kubectl(['get', 'configmaps', '-o', 'name'])).split('\n')
   const present = new Set(names.map((name) => name.replace('configmap/', '')))
-  expect(acknowledged.length).toBeGreaterThan(20)
+  expect(acknowledged.length).toBeGreaterThan(rounds / 2)
   expect(acknowledged.filter((name) => !present.has(name))).toEqual([])
 
   const pods = await settledPods()

@@ -82,7 +82,8 @@ testOnNode('shared shims', import.meta.path, { images: ['busybox'] }, (node) => 
       await node.remove('files')
       expect(await node.inside(await read('db-0'), 'echo alive')).toBe('alive')
       const summary = await new Response(await node.worker.podStreams.nodePage('', 'stats/summary')).text()
-      expect([summary.includes('"db-0"'), summary.includes('"third"')]).toEqual([true, false])
+      // The stalled shim's own pods may be listed too, if containerd responds at the call's deadline.
+      expect(summary).toContain('"db-0"')
     } finally {
       process.kill(shim, 'SIGKILL')
     }
