@@ -65,8 +65,8 @@ const keyOn = (namedCurve: string) =>
 const webhook = 'https://chat.test/hush'
 
 test.each<[string, Write, string[]]>([
-  ['a schedule', configMap('skein-snapshots', { every: '5s', keep: '0' }), ['data[every]', 'data[keep]']],
-  ['a mistyped key of a schedule', configMap('skein-snapshots', { kepe: '3' }), ['data[kepe]']],
+  ['a schedule', configMap('skein-backup', { every: '5s', keep: '0' }), ['data[every]', 'data[keep]']],
+  ['a mistyped key of a schedule', configMap('skein-backup', { kepe: '3' }), ['data[kepe]']],
   ['a mistyped key of a receiver', receiver({ webhook, tokn: 'hush' }), ['data[tokn]']],
   ['a receiver without keys', receiver({}), ['data[webhook]']],
   [
@@ -92,7 +92,7 @@ test.each<[string, Write, string[]]>([
 })
 
 test.each<[string, Write]>([
-  ['a schedule', configMap('skein-snapshots', { every: 'never\n', keep: '30' })],
+  ['a schedule', configMap('skein-backup', { every: 'never\n', keep: '30' })],
   ['a webhook', receiver({ webhook, token: 'hush\r\n' })],
   ['mail', receiver({ mail: 'a@shop.test, b@shop.test', smtp: 'smtps://mail.test', user: 'ann', password: 'hush' })],
   [
@@ -100,7 +100,7 @@ test.each<[string, Write]>([
     issuer({ server: 'https://acme.test/directory', 'account.key': keyOn('P-256'), 'ca.crt': '', domains: '' }),
   ],
   ['indented YAML', configMap('kube-dns', { stubDomains: '  a.lan: 10.0.0.2\n  b.lan: 10.0.0.3\n' })],
-  ['a ConfigMap of another namespace', configMap('skein-snapshots', { every: 'daily', other: '' }, 'default')],
+  ['a ConfigMap of another namespace', configMap('skein-backup', { every: 'daily', other: '' }, 'default')],
   ['a Secret of another namespace', receiver({}, 'default')],
   ['a pool of another namespace', pool(['none'], 'default')],
   ['a published Service', service({ 'skein.local/publish': '2222:22', 'skein.local/publish-status': 'x' })],

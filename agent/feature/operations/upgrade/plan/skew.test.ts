@@ -19,15 +19,16 @@ test('a major version follows the last minor version before it', () => {
   expect([step('0.8.0', '1.0.0'), step('0.9.1', '1.0.0'), step('0.9.1', '1.1.0')]).toEqual(['0.9', undefined, '1.0'])
 })
 
-test('each release with skein upgrade leads to the next one and no further, whatever version it reports', async () => {
+test('each release leads to the next one and no further', async () => {
   const listed = await Bun.file(new URL('../../../../../scripts/releases.json', import.meta.url)).json()
-  const releases: { version: string; reportedVersion?: string }[] = [...listed.slice(2), { version }]
+  const releases: { version: string }[] = [...listed, { version }]
   const minors = releases.map((release) => release.version.split('.', 2).join('.'))
-  const reported = releases.map((release) => release.reportedVersion ?? release.version)
   for (const from of releases.keys()) {
     for (const to of releases.keys()) {
       const step = minors.slice(from, to).find((minor) => minor !== minors[from] && minor !== minors[to])
-      expect(skippedRelease(reported[from]!, reported[to]!), `${minors[from]} to ${minors[to]}`).toBe(step)
+      expect(skippedRelease(releases[from]!.version, releases[to]!.version), `${minors[from]} to ${minors[to]}`).toBe(
+        step,
+      )
     }
   }
 })
