@@ -7,7 +7,13 @@ const down = { id: '1', code: 'node-silent', title: 'a is down' }
 const other = { id: '2', code: 'other', title: 'text', text: 'text' }
 
 function errorsOf(parts: object, state = 'dead', diagnosis = dead): string[] {
-  const health = { sites: [{ nodes: [{ name: 'a', status: { state } }] }], incidents: [], risks: [], ...parts }
+  const health = {
+    sites: [{ nodes: [{ name: 'a', status: { state } }] }],
+    incidents: [],
+    risks: [],
+    losses: [],
+    ...parts,
+  }
   return healthErrors(health as unknown as ClusterHealth, diagnosis, ({ code }) => code === 'lab')
 }
 
