@@ -2,34 +2,14 @@
 import { describe, expect, test } from 'bun:test'
 import { hash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
-import { verdictOf } from './check.ts'
-import { MirrorError } from './error.ts'
 import { geometryFor } from './geometry.ts'
 import { layoutOf } from './header.ts'
-import type { Hello, Inspection, Message } from './message.ts'
-import type { Receiver } from './ports.ts'
+import type { Message } from './message.ts'
 import { Primary } from './primary.ts'
 import { formatMetadata } from './replica.ts'
+import { bytes, hello, markedRegions, tellStandby } from './test/messages.ts'
 import { Pair } from './test/pair.ts'
-import { connect, durableHeader, End, geometry, limits, newDisk } from './test/server.ts'
-
-const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values)
-
-function markedRegions({ a }: Pair): number[] {
-  const bitmap = Buffer.from(a.disk.metadata.durable).readUInt16LE(layoutOf(geometry).intents)
-  return Array.from({ length: 16 }, (_, region) => region).filter((region) => bitmap & (1 << region))
-}
-
-const hello: Hello = { type: 'hello', volumeId: 'v', geometry, epoch: 1, imageId: 'x', peerId: '' }
-
-/** Sends the messages to the standby on a new connection. */
-function tellStandby(pair: Pair, ...messages: Message[]): { end: End; receiver: Receiver } {
-  const end = Object.assign(new End(pair.b), { other: new End(pair.a) })
-  const receiver = pair.b.standby!.accept(end)
-  for (const message of messages) receiver.receive(message)
-  pair.scheduler.settle()
-  return { end, receiver }
-}
+import { connect, durableHeader, geometry, limits, newDisk } from './test/server.ts'
 
 describe('the order of disk calls and messages', () => {
   const save = 'metadata.write, metadata.sync'
@@ -249,140 +229,6 @@ describe('write intents', () => {
   })
 })
 
-describe('a resync', () => {
-  test('of a new standby skips holes, and discards what only the standby has', () => {
-    const pair = new Pair()
-    pair.a.disk.image.overwrite(25, [1, 2, 3])
-    pair.b.disk.image.overwrite(0, [9])
-    pair.b.disk.image.overwrite(56, [9])
-    pair.start()
-    expect(pair.sent('compare', 'write', 'discard')).toEqual([
-      { type: 'compare', offset: 0, length: 4 },
-      { type: 'discard', offset: 0, length: 2 },
-      { type: 'compare', offset: 24, length: 4 },
-      { type: 'write', offset: 24, bytes: bytes(0, 1, 2, 3) },
-      { type: 'compare', offset: 56, length: 1 },
-      { type: 'discard', offset: 56, length: 1 },
-    ])
-  })
-
-  test('compares only marked regions, and sends only the blocks that differ', () => {
-    const pair = Pair.inSync()
-    pair.write(10, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1)
-    pair.sweepAll()
-    pair.outdate(2)
-    pair.write(12, 2, 2, 0, 0, 1, 1)
-    pair.connect()
-    expect(pair.sent('compare', 'write', 'discard')).toEqual([
-      { type: 'compare', offset: 12, length: 4 },
-      { type: 'write', offset: 12, bytes: bytes(2, 2) },
-      { type: 'discard', offset: 14, length: 2 },
-      { type: 'compare', offset: 16, length: 2 },
-    ])
-  })
-
-  test('of an outdated standby does not hold commits, and leaves it unfit for promotion until the end', () => {
-    const pair = Pair.inSync()
-    pair.outdate(2)
-    pair.write(0, 1)
-    pair.pause(pair.b)
-    pair.connect()
-    pair.scheduler.paused.clear()
-    while (durableHeader(pair.b.disk)?.isConsistent) expect(pair.scheduler.step()).toBe(true)
-    pair.pause(pair.b)
-    expect([pair.write(1, 1).state, pair.flush().state, pair.primary.status.standby]).toEqual([
-      'done',
-      'done',
-      'resyncing',
-    ])
-    pair.b.killProcess()
-    pair.resume()
-    expect(pair.openPrimary(pair.b, 2).state).toBe('inconsistent')
-  })
-
-  test('that is interrupted at any step leaves the primary alone, or the standby with every flushed write', () => {
-    for (let steps = 0; steps < 60; steps++) {
-      const pair = Pair.inSync(steps)
-      pair.outdate(2)
-      const { receiver } = connect(pair.a, pair.b)
-      for (let step = 0; step < steps / 2; step++) pair.scheduler.step()
-      void pair.primary.write(0, bytes(1))
-      for (let step = 0; step < 6; step++) pair.scheduler.step()
-      receiver!.close(new MirrorError('disconnected', ''))
-      let isFlushed = false
-      pair.run(
-        pair.primary
-          .write(1, bytes(2))
-          .then(() => pair.primary.flush())
-          .then(() => (isFlushed = true)),
-      )
-      expect(isFlushed).toBe(durableHeader(pair.a.disk)!.isAlone)
-    }
-  })
-
-  test('that ends during a new outdating does not take the new permission back', () => {
-    const pair = Pair.inSync()
-    pair.outdate(2)
-    const end = connect(pair.a, pair.b)
-    while (end.sent.at(-1)?.type !== 'finish') expect(pair.scheduler.step()).toBe(true)
-    pair.pause(pair.a)
-    pair.outdate(3)
-    pair.resume()
-    expect(pair.primary.status).toMatchObject({ standby: 'absent', isServing: true, outdatedCount: 3 })
-  })
-
-  test('that is interrupted in the handshake does not change the peer', () => {
-    const pair = new Pair()
-    pair.openPrimary(pair.a, 1)
-    pair.openStandby(pair.b)
-    pair.outdate(1)
-    pair.pause(pair.a)
-    pair.connect()
-    pair.disconnect()
-    pair.resume()
-    expect(durableHeader(pair.a.disk)?.peerId).toBe('')
-  })
-
-  test('is full unless each image names the other as its peer', () => {
-    const pair = Pair.inSync()
-    const { imageId, peerId } = durableHeader(pair.a.disk)!
-    const responses = [{ imageId }, { peerId }, { imageId, peerId }].map(
-      (ids) => tellStandby(pair, { ...hello, ...ids }).end.sent,
-    )
-    expect(responses).toMatchObject([false, false, true].map((isPaired) => [{ isPaired }]))
-  })
-
-  test('does not make an image consistent by beginning', () => {
-    const pair = new Pair()
-    pair.openStandby(pair.b)
-    tellStandby(pair, hello, { type: 'begin', isAhead: false })
-    expect(durableHeader(pair.b.disk)).toMatchObject({ peerId: 'x', isConsistent: false })
-  })
-
-  test('keeps within the window', () => {
-    const pair = new Pair()
-    pair.a.disk.image.overwrite(0, new Uint8Array(geometry.sizeBytes).fill(1))
-    pair.openPrimary(pair.a, 1)
-    pair.outdate(1)
-    // This standby has an empty image, and never confirms a flush.
-    let sentBytes = 0
-    const responses: Partial<Record<Message['type'], Message>> = {
-      hello: { type: 'welcome', imageId: 'x', isPaired: false, bytes: bytes() },
-      compare: { type: 'hashes', bytes: bytes(), nextData: geometry.sizeBytes },
-    }
-    const receiver = pair.primary.connect({
-      send: (message) => {
-        if (message.type === 'write') sentBytes += message.bytes.length
-        const response = responses[message.type]
-        if (response) pair.b.later(() => receiver.receive(response))
-      },
-      close: () => {},
-    })
-    pair.scheduler.settle()
-    expect(sentBytes).toBe(limits.windowBytes)
-  })
-})
-
 describe('refusals', () => {
   test('a promoted standby never serves its old primary again', () => {
     const pair = Pair.inSync()
@@ -531,110 +377,6 @@ describe('the metadata file', () => {
     const pair = new Pair()
     pair.a.disk.metadata.overwrite('skein-mirror '.length, Buffer.from('2'))
     expect(pair.openPrimary(pair.a, 1).state).toBe('unreadable')
-  })
-})
-
-describe('a check', () => {
-  /** Region 0 has data, and both images have stored its hash. */
-  function checkedPair(seed?: number): Pair {
-    const pair = Pair.inSync(seed)
-    pair.write(0, 1, 2, 3, 4)
-    expect(pair.run(pair.primary.check(0)).value).toBe('busy')
-    pair.sweepAll()
-    expect(pair.run(pair.primary.check(0)).value).toBe('equal')
-    return pair
-  }
-
-  test.each([
-    ['intact', 'intact', 'equal', 'undecided'],
-    ['intact', 'unknown', 'equal', 'standby-repaired'],
-    ['intact', 'damaged', 'equal', 'standby-repaired'],
-    ['unknown', 'unknown', 'equal', 'undecided'],
-    ['damaged', 'unknown', 'both-damaged', 'primary-repaired'],
-    ['damaged', 'damaged', 'both-damaged', 'both-damaged'],
-  ] as const)('of a primary that is %s and a standby that is %s', (own, theirs, ifEqual, ifDifferent) => {
-    const side = (state: Inspection['state'], hash: number): Inspection => ({ state, bytes: bytes(hash) })
-    expect([1, 2].map((hash) => verdictOf(side(own, 1), side(theirs, hash)))).toEqual([ifEqual, ifDifferent])
-  })
-
-  test('of an unchanged region writes nothing', () => {
-    const pair = checkedPair()
-    expect(pair.diskCalls(() => pair.run(pair.primary.check(0)))).toEqual({})
-  })
-
-  test.each(['a', 'b'] as const)('repairs %s, also if it cannot be read, and stores the right hash', (damaged) => {
-    const pair = checkedPair()
-    const { image } = pair[damaged].disk
-    const check = (): unknown => pair.run(pair.primary.check(0)).value
-    const verdict = damaged === 'a' ? 'primary-repaired' : 'standby-repaired'
-    image.durable[2] = 9
-    expect([check(), pair.diskCalls(check), check()]).toEqual([verdict, {}, 'equal'])
-    image.badSector = 5
-    expect([check(), image.durable.subarray(0, 6)]).toEqual([verdict, bytes(1, 2, 3, 4, 0, 0)])
-  })
-
-  test('does not repair the primary with bytes that differ from the inspected ones', () => {
-    const pair = checkedPair()
-    pair.a.disk.image.durable[0] = 9
-    pair.pause(pair.a)
-    const check = pair.run(pair.primary.check(0))
-    pair.b.disk.image.overwrite(0, [8])
-    pair.resume()
-    expect([check.value, pair.a.disk.image.cache[0]]).toEqual(['busy', 9])
-  })
-
-  test.each([
-    ['a', 1],
-    ['a', 9],
-    ['b', 1],
-  ] as const)('fails if the connection breaks while it reads %s, and the primary has %d', (slow, value) => {
-    const pair = checkedPair()
-    pair.a.disk.image.durable[0] = value
-    pair.pause(pair[slow])
-    const check = pair.run(pair.primary.check(0))
-    pair.disconnect()
-    pair.resume()
-    expect([check.state, pair.run(pair.primary.check(0)).value]).toEqual(['disconnected', 'busy'])
-  })
-
-  test('forgets the hash of a region that changes, also across a power cut', () => {
-    const pair = checkedPair()
-    pair.write(0, 5)
-    pair.flush()
-    pair.a.cutPower()
-    pair.b.cutPower()
-    pair.start()
-    pair.sweepAll()
-    expect(pair.run(pair.primary.check(0)).value).toBe('equal')
-  })
-
-  test('changes nothing if it cannot tell which image is right', () => {
-    const pair = Pair.inSync()
-    pair.b.disk.image.durable[0] = 9
-    expect(pair.diskCalls(() => expect(pair.run(pair.primary.check(0)).value).toBe('undecided'))).toEqual({})
-  })
-
-  test('repairs a promoted standby with the hashes that it stored before', () => {
-    const pair = checkedPair()
-    pair.a.cutPower()
-    pair.b.cutPower()
-    pair.b.disk.image.durable[2] = 9
-    pair.openPrimary(pair.b, 2)
-    pair.openStandby(pair.a)
-    pair.connect(pair.b, pair.a)
-    expect([pair.run(pair.primary.check(0)).value, pair.b.disk.image.durable[2]]).toEqual(['primary-repaired', 3])
-  })
-
-  test.each(['a', 'b'] as const)('that repairs %s never undoes a concurrent write', (damaged) => {
-    for (let steps = 0; steps < 40; steps++) {
-      const pair = checkedPair(steps)
-      pair[damaged].disk.image.durable[0] = 9
-      void pair.primary.check(0)
-      for (let step = 0; step < steps; step++) pair.scheduler.step()
-      pair.write(1, 7)
-      pair.flush()
-      expect([pair.a.disk.image.durable[1], pair.b.disk.image.durable[1]]).toEqual([7, 7])
-    }
   })
 })
 
