@@ -12,8 +12,22 @@ function* blocksOf(bytes: Uint8Array, blockBytes: number): Generator<Uint8Array>
   for (let start = 0; start < bytes.length; start += blockBytes) yield bytes.subarray(start, start + blockBytes)
 }
 
+const zeroBlocks = new Map<number, { bytes: Uint8Array; hash: Buffer }>()
+
+/** Most of a typical image is zeros, and comparing with them is far cheaper than hashing. */
+function zeroBlockLike({ length }: Uint8Array): { bytes: Uint8Array; hash: Buffer } {
+  return zeroBlocks.getOrInsertComputed(length, () => {
+    const bytes = new Uint8Array(length)
+    return { bytes, hash: hashOf(bytes) }
+  })
+}
+
+const isAllZeros = (block: Uint8Array): boolean => Buffer.compare(block, zeroBlockLike(block).bytes) === 0
+
 export const blockHashes = (bytes: Uint8Array, blockBytes: number): Uint8Array =>
-  Buffer.concat(Array.from(blocksOf(bytes, blockBytes), hashOf))
+  Buffer.concat(
+    Array.from(blocksOf(bytes, blockBytes), (block) => (isAllZeros(block) ? zeroBlockLike(block).hash : hashOf(block))),
+  )
 
 /**
  * The changes that turn the blocks with `theirHashes` into `bytes`, which start at `offset`. Zeros become discards,
@@ -23,9 +37,11 @@ export function differences(offset: number, bytes: Uint8Array, theirHashes: Uint
   const theirs = blocksOf(theirHashes, hashBytes)
   const runs: { isZero: boolean; start: number; end: number }[] = []
   for (const block of blocksOf(bytes, blockBytes)) {
-    if (hashOf(block).equals(theirs.next().value ?? noHash)) continue
+    const theirHash = theirs.next().value ?? noHash
+    const isZero = isAllZeros(block)
+    if (zeroBlockLike(block).hash.equals(theirHash) ? isZero : !isZero && hashOf(block).equals(theirHash)) continue
     const start = block.byteOffset - bytes.byteOffset
-    const run = { isZero: block.every((byte) => byte === 0), start, end: start + block.length }
+    const run = { isZero, start, end: start + block.length }
     const last = runs.at(-1)
     if (last?.end === start && last.isZero === run.isZero) last.end = run.end
     else runs.push(run)

@@ -5,14 +5,23 @@ import type { Link } from './ports.ts'
 export const unexpected = ({ type }: Message): MirrorError =>
   new MirrorError('protocol', `the other server sent an unexpected message (${type}); upgrade both to one release`)
 
-/** A link that stays silent after it is closed, and has at most one request that awaits its response. */
+/** A link that stays silent after it is closed, and matches responses to requests in their order. */
 export class Connection {
   readonly #link: Link
+  readonly #ended = Promise.withResolvers<void>()
+  readonly #awaited: ({ type: Message['type'] } & PromiseWithResolvers<Message>)[] = []
   #closeReason: MirrorError | undefined
-  #awaited: ({ type: Message['type'] } & PromiseWithResolvers<Message>) | undefined
 
   constructor(link: Link) {
     this.#link = link
+  }
+
+  get isOpen(): boolean {
+    return !this.#closeReason
+  }
+
+  get ended(): Promise<void> {
+    return this.#ended.promise
   }
 
   /** Ends a task that belongs to this connection. */
@@ -27,23 +36,26 @@ export class Connection {
   /** Rejects if the connection closes first. */
   request<Type extends Message['type']>(message: Message, responseType: Type): Promise<MessageOf<Type>> {
     this.assertOpen()
-    this.#awaited = { type: responseType, ...Promise.withResolvers<Message>() }
+    const awaited = { type: responseType, ...Promise.withResolvers<Message>() }
+    // A caller with several requests stops at the first rejection.
+    awaited.promise.catch(() => {})
+    this.#awaited.push(awaited)
     this.send(message)
-    return this.#awaited.promise as Promise<MessageOf<Type>>
+    return awaited.promise as Promise<MessageOf<Type>>
   }
 
   /** Returns false if no request awaits this message. */
   resolve(response: Message): boolean {
-    if (this.#awaited?.type !== response.type) return false
-    this.#awaited.resolve(response)
-    this.#awaited = undefined
+    if (this.#awaited[0]?.type !== response.type) return false
+    this.#awaited.shift()!.resolve(response)
     return true
   }
 
   close(reason: MirrorError): void {
     if (this.#closeReason) return
     this.#closeReason = reason
-    this.#awaited?.reject(reason)
+    for (const { reject } of this.#awaited) reject(reason)
+    this.#ended.resolve()
     this.#link.close(reason)
   }
 }

@@ -11,13 +11,17 @@ export type MirrorErrorCode =
   | 'diverged'
   /** The image is in the middle of a resync, or has never had one. */
   | 'inconsistent'
-  /** The two images belong to different volumes, or differ in their geometry. */
+  /** The two images belong to different volumes, or are divided differently. */
   | 'mismatch'
   /** The image has seen a later epoch. */
   | 'old-epoch'
   | 'out-of-range'
+  /** The image has left its primary, which may have confirmed writes without it. */
+  | 'outdated'
   /** The peer sent a message that is not allowed at this point. */
   | 'protocol'
+  /** The image file has not been enlarged to the volume's size. */
+  | 'too-small'
   /** The images were not mirrors of each other, and the standby is not recorded as outdated. */
   | 'unpaired'
   /** The metadata file is damaged, or has a later format. */

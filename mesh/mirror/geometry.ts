@@ -2,7 +2,10 @@ import { MirrorError } from './error.ts'
 
 /** How an image is divided. Both images of a volume must agree on it. */
 export interface Geometry {
+  /** A standby takes its primary's size. */
   sizeBytes: number
+  /** The metadata's bitmaps have room for this size, so that growth moves nothing. */
+  maxSizeBytes: number
   /** The unit of the write-intent bitmap. A multiple of `blockBytes`. */
   regionBytes: number
   /** The unit that a resync compares and sends. */
@@ -14,7 +17,17 @@ export interface Range {
   length: number
 }
 
-export const geometryFor = (sizeBytes: number): Geometry => ({ sizeBytes, regionBytes: 4 << 20, blockBytes: 4096 })
+export const geometryFor = (sizeBytes: number): Geometry => ({
+  sizeBytes,
+  maxSizeBytes: 16 * 2 ** 40,
+  regionBytes: 4 << 20,
+  blockBytes: 4096,
+})
+
+export function assertValidSize({ sizeBytes, maxSizeBytes }: Geometry): void {
+  if (Number.isInteger(sizeBytes) && sizeBytes > 0 && sizeBytes <= maxSizeBytes) return
+  throw new MirrorError('out-of-range', `a mirrored image can have 1 to ${maxSizeBytes} bytes, but not ${sizeBytes}`)
+}
 
 export const regionCount = ({ sizeBytes, regionBytes }: Geometry): number => Math.ceil(sizeBytes / regionBytes)
 

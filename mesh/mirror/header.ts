@@ -11,6 +11,8 @@ export interface Header extends Pairing {
   epoch: number
   /** False while the image mixes blocks of different times, which no power cut could have left. */
   isConsistent: boolean
+  /** This standby has let its primary continue alone, whatever the agent's record says. */
+  isOutdated: boolean
   /** This image confirms flushes without a standby, or did so when it was last the primary. */
   isAlone: boolean
   /** The latest `Outdating.count` that this image has accepted as the primary of `epoch`. */
@@ -18,13 +20,13 @@ export interface Header extends Pairing {
 }
 
 const pageBytes = 4096
-export const headerBytes = 512
+export const headerBytes = 1024
 /** Each copy has its own page, so that a torn write cannot damage both. */
 export const headerOffsets = [0, pageBytes] as const
 
-/** The offsets of the other parts, and the size of the file. */
+/** The offsets of the other parts, and the size of the file. Only the last depends on the image's size. */
 export function layoutOf(geometry: Geometry): { intents: number; hashed: number; hashes: number; sizeBytes: number } {
-  const bitmapBytes = Math.ceil(regionCount(geometry) / 8 / pageBytes) * pageBytes
+  const bitmapBytes = Math.ceil(geometry.maxSizeBytes / geometry.regionBytes / 8 / pageBytes) * pageBytes
   const intents = 2 * pageBytes
   const hashes = intents + 2 * bitmapBytes
   return { intents, hashed: intents + bitmapBytes, hashes, sizeBytes: hashes + regionCount(geometry) * hashBytes }

@@ -16,6 +16,8 @@ export class IntentLog {
   #wanted: RegionSet
   /** Regions with a task that was running at any time since the last sweep. */
   #recent: RegionSet
+  /** The regions that the latest resync has yet to compare. */
+  #pinned: RegionSet
 
   constructor(replica: Replica, aheadRegions: number) {
     this.#replica = replica
@@ -23,6 +25,7 @@ export class IntentLog {
     this.#marked = replica.intentsAtOpen
     this.#wanted = this.#empty()
     this.#recent = this.#empty()
+    this.#pinned = this.#empty()
   }
 
   /** A snapshot: later changes of the log do not affect it. */
@@ -60,10 +63,30 @@ export class IntentLog {
     await this.#save()
   }
 
+  /** No sweep unmarks these regions until each is passed to `unpin`. Replaces the previous pins. */
+  pin(regions: number[]): { unpin(region: number): void } {
+    const pinned = this.#empty()
+    for (const region of regions) pinned.add(region)
+    this.#pinned = pinned
+    return {
+      unpin: (region) => {
+        pinned.delete(region)
+        this.#recent.add(region)
+      },
+    }
+  }
+
+  /** Call it before the image grows. */
+  enlarge(regionCount: number): void {
+    this.#marked = this.#marked.enlarged(regionCount)
+    this.#wanted = this.#wanted.enlarged(regionCount)
+    this.#recent = this.#recent.enlarged(regionCount)
+  }
+
   /** Unmarks the regions without a change since the last sweep. Both disks must have everything before that sweep. */
   async sweep(): Promise<void> {
     const before = this.#marked
-    this.#marked = before.intersection(this.#recent)
+    this.#marked = before.intersection(this.#recent.union(this.#pinned))
     this.#recent = this.#empty()
     for (const regions of this.#running) for (const region of regions) this.#recent.add(region)
     if (!this.#marked.equals(before)) await this.#save()
@@ -85,6 +108,6 @@ export class IntentLog {
   }
 
   #empty(): RegionSet {
-    return RegionSet.empty(regionCount(this.#replica.geometry))
+    return RegionSet.empty(this.#marked.bytes.length * 8)
   }
 }

@@ -24,16 +24,27 @@ export type Message =
   | { type: 'welcome'; imageId: string; isPaired: boolean; bytes: Uint8Array }
   /** Changes follow from here on. `isAhead`: the primary may have confirmed writes that the standby lacks. */
   | { type: 'begin'; isAhead: boolean }
-  | ({ type: 'compare' } & Range)
-  /** One hash for each block of the compared range, and the end of the hole that follows it. */
+  /** Several may be under way, and the responses come in the same order. `percent` is the resync's progress. */
+  | ({ type: 'compare'; percent: number } & Range)
+  /** One hash for each block of the compared range. Only a hole lies between the range and `nextData`. */
   | { type: 'hashes'; bytes: Uint8Array; nextData: number }
   | Change
   /** Asks the standby to make all earlier changes durable. The response repeats the position. */
   | { type: 'flush'; position: number }
   | { type: 'flushed'; position: number }
-  /** Ends the resync. The standby responds when it is durable and can be promoted. */
+  /** Ends the resync. The standby responds when it is durable and consistent. */
   | { type: 'finish' }
   | { type: 'finished' }
+  /** The primary has durably stopped being alone. The standby responds when it can be promoted. */
+  | { type: 'rejoin' }
+  | { type: 'rejoined' }
+  /** The primary has a later epoch or a larger size than in its `hello`. */
+  | { type: 'update'; epoch: number; sizeBytes: number }
+  /** From the standby: its image is durably marked as outdated, and it ignores the rest of this connection. */
+  | { type: 'leave' }
+  /** From the standby: asks for `Primary.settle`. */
+  | { type: 'settle' }
+  | { type: 'settled' }
   | { type: 'inspect'; region: number }
   | ({ type: 'inspected' } & Inspection)
   | { type: 'fetch'; region: number }

@@ -36,17 +36,20 @@ describe('the order of disk calls and messages', () => {
     const primary = pair.trace(pair.a, () => {
       standby = pair.trace(pair.b, () => void pair.connect())
     })
-    const scan = 'image.read, image.nextData'
-    expect(primary).toBe(`hello, ${save}, ${saveHeader}, begin, compare, ${scan}, finish, ${saveHeader}`)
+    const scan = 'image.nextData, image.nextData, image.nextData'
+    expect(primary).toBe(
+      `hello, ${save}, ${saveHeader}, begin, compare, compare, compare, ${scan}, finish, ${saveHeader}, rejoin`,
+    )
+    const answers = 'image.nextData, image.nextData, & hashes, image.nextData, & hashes, hashes'
     expect(standby).toBe(
-      `${saveHeader}, welcome, ${saveHeader}, ${scan}, hashes, image.sync, ${saveHeader}, ${save}, finished`,
+      `${saveHeader}, welcome, image.sync, ${saveHeader}, ${answers}, image.sync, ${saveHeader}, ${save}, finished, rejoined`,
     )
   })
 
   test('in a reconnection of idle images', () => {
     const pair = Pair.inSync()
     const first = pair.link
-    expect(pair.trace(pair.a, () => void pair.connect())).toBe('hello, begin, finish')
+    expect(pair.trace(pair.a, () => void pair.connect())).toBe('hello, begin, finish, rejoin')
     expect(first.closeCode).toBe('disconnected')
     const second = pair.link
     connect(pair.a, pair.b)
@@ -270,7 +273,7 @@ describe('refusals', () => {
     expect(markedRegions(pair)).toEqual([])
   })
 
-  test.each([{ volumeId: 'other' }, { geometry: { ...geometry, sizeBytes: 56 } }])('a standby with %j', (image) => {
+  test.each([{ volumeId: 'other' }, { geometry: { ...geometry, regionBytes: 8 } }])('a standby with %j', (image) => {
     const pair = new Pair()
     pair.b.disk = newDisk(pair.scheduler, image)
     pair.start()
@@ -298,9 +301,9 @@ describe('refusals', () => {
 
   test.each<[Message, string]>([
     [{ type: 'write', offset: 57, bytes: bytes(1) }, 'out-of-range'],
-    [{ type: 'compare', offset: 56, length: 6 }, 'out-of-range'],
+    [{ type: 'compare', offset: 56, length: 6, percent: 0 }, 'out-of-range'],
     [{ type: 'store-hash', region: 10, bytes: bytes(1) }, 'out-of-range'],
-    [{ type: 'compare', offset: 0, length: 7 }, 'protocol'],
+    [{ type: 'compare', offset: 0, length: 7, percent: 0 }, 'protocol'],
     [{ type: 'begin', isAhead: true }, 'protocol'],
   ])('a standby that receives %j', (message, code) => {
     const pair = Pair.inSync()
@@ -341,11 +344,11 @@ describe('the metadata file', () => {
   test('has the documented layout', () => {
     expect(layoutOf(geometryFor(10 * 2 ** 30))).toEqual({
       intents: 8192,
-      hashed: 12288,
-      hashes: 16384,
-      sizeBytes: 98304,
+      hashed: 532480,
+      hashes: 1056768,
+      sizeBytes: 1138688,
     })
-    const text = Buffer.from(new Pair().a.disk.metadata.durable.subarray(0, 512)).toString()
+    const text = Buffer.from(new Pair().a.disk.metadata.durable.subarray(0, 1024)).toString()
     expect(text).toMatch(/^skein-mirror 1 \d+ \{.*\}\n\0+$/)
   })
 

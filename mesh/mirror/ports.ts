@@ -20,11 +20,13 @@ export interface ImageFile extends DiskFile {
   discard(offset: number, length: number): Promise<void>
   /** The first offset at or after `offset` that is not in a hole, or Infinity. */
   nextData(offset: number): Promise<number>
+  /** The file's current length, which may exceed the volume's size. */
+  size(): Promise<number>
 }
 
 export interface Files {
   image: ImageFile
-  /** Must be allocated in full, so that a full disk cannot fail its writes. */
+  /** Must be allocated in full, so that a full disk cannot fail its writes. Growth appends to it. */
   metadata: DiskFile
 }
 

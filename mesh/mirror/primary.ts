@@ -4,25 +4,16 @@ import { Signal } from '../concurrency/signal.ts'
 import { check, type Verdict } from './check.ts'
 import { Connection, unexpected } from './connection.ts'
 import { isDiskFull, MirrorError } from './error.ts'
-import { assertInside, regionCount } from './geometry.ts'
+import { assertInside, assertValidSize, regionCount } from './geometry.ts'
+import type { Header } from './header.ts'
 import { IntentLog } from './intent-log.ts'
+import { defaultLimits, type Limits } from './limits.ts'
 import { type Change, type Message, rangeOf } from './message.ts'
 import type { Files, Link, Receiver } from './ports.ts'
 import { RegionSet } from './region-set.ts'
 import { Replica } from './replica.ts'
 import { resync } from './resync.ts'
 import type { Source } from './source.ts'
-
-export interface Limits {
-  /** New changes wait while this much is not yet durable on both disks. A sync starts unasked at half of it. */
-  windowBytes: number
-  /** A resync compares this much at a time, and writes wait meanwhile. A multiple of the block size. */
-  chunkBytes: number
-  /** How many regions are marked in front of a sequential writer. */
-  aheadRegions: number
-}
-
-export const defaultLimits: Limits = { windowBytes: 8 << 20, chunkBytes: 1 << 20, aheadRegions: 8 }
 
 /** The agent has recorded the standby as outdated, for the `count`th time in this epoch. Counts start at 1. */
 export interface Outdating {
@@ -33,9 +24,19 @@ export interface Outdating {
 /** `finishing`: the standby has been sent everything, and is making it durable. */
 export type StandbyPhase = 'connecting' | 'resyncing' | 'finishing' | 'in-sync'
 
+export interface PrimaryOptions {
+  /** Accepts an outdated image, and clears its mark. Writes that the old primary confirmed alone are lost. */
+  isForced?: boolean | undefined
+  limits?: Limits
+}
+
 export interface PrimaryStatus {
-  /** At `in-sync`, the agent may record the standby as current, if its record still has `outdatedCount`. */
+  /** As on disk. */
+  header: Readonly<Header>
+  /** At `in-sync`, the agent may record the standby as current, if its record still has this epoch and count. */
   standby: StandbyPhase | 'absent'
+  /** The share of the marked regions that has been compared. Only while `resyncing`. */
+  resyncPercent: number | undefined
   outdatedCount: number
   /** False while all requests are held. */
   isServing: boolean
@@ -52,6 +53,9 @@ interface Session {
   phase: StandbyPhase
   /** The standby has made the changes of this session durable up to here. Infinity until changes are sent to it. */
   durablePosition: number
+  resyncPercent: number
+  /** New changes wait until this session has ended. */
+  isSettling: boolean
 }
 
 export class Primary {
@@ -69,6 +73,7 @@ export class Primary {
   #outdatedCount: number
   #isDiskFull = false
   #isClosed = false
+  #runningChanges = 0
   /** The end of the stream of completed changes. It grows by each change's bytes. */
   #position = 0
   /** Both disks have been asked to sync up to here. */
@@ -88,30 +93,38 @@ export class Primary {
       intents: this.#intents,
       turn: this.#turn,
       forward: (change) => this.#forward(change),
-      untilRoom: () => this.#until(() => this.#hasRoom),
+      untilRoom: () => this.#until(() => this.#hasRoom(limits.windowBytes)),
     }
     void replica.stopped.then((reason) => this.#disconnect(this.#session, reason))
   }
 
-  /** Records the epoch. Rejects with `old-epoch` or `inconsistent` if the image must not be the primary. */
-  static async open(files: Files, epoch: number, limits: Limits = defaultLimits): Promise<Primary> {
+  /**
+   * Rejects with `old-epoch`, `inconsistent` or `outdated` if the image must not be the primary. Records the epoch first,
+   * so that no earlier primary can change that answer.
+   */
+  static async open(files: Files, epoch: number, options: PrimaryOptions = {}): Promise<Primary> {
     const replica = await Replica.open(files)
     const { header } = replica
     if (epoch < header.epoch)
       throw new MirrorError('old-epoch', `epoch ${epoch} has ended, because the image has seen epoch ${header.epoch}`)
+    if (epoch > header.epoch) await replica.saveHeader({ epoch, outdatedCount: 0 })
     if (!header.isConsistent)
       throw new MirrorError('inconsistent', "the image's resync has not finished; use the volume's other image")
-    if (epoch > header.epoch) await replica.saveHeader({ epoch, outdatedCount: 0 })
-    return new Primary(replica, limits)
+    if (header.isOutdated && !options.isForced)
+      throw new MirrorError('outdated', "the image may lack confirmed writes; use the volume's other image")
+    await replica.saveHeader({ isOutdated: false })
+    return new Primary(replica, options.limits ?? defaultLimits)
   }
 
   get status(): PrimaryStatus {
     return {
+      header: this.#replica.header,
       standby: this.#session?.phase ?? 'absent',
+      resyncPercent: this.#session?.phase === 'resyncing' ? this.#session.resyncPercent : undefined,
       outdatedCount: this.#outdatedCount,
       isServing: this.#isServing,
       isDiskFull: this.#isDiskFull,
-      needsSweep: this.#isInSync && !this.#intents.marked.isEmpty,
+      needsSweep: this.#isStreaming && !this.#intents.marked.isEmpty,
       stopReason: this.#replica.stopReason,
     }
   }
@@ -146,7 +159,13 @@ export class Primary {
   /** Replaces the previous connection, and resynchronizes the standby. */
   connect(link: Link): Receiver {
     this.#disconnect(this.#session, new MirrorError('disconnected', 'a new connection replaced this one'))
-    const session: Session = { connection: new Connection(link), phase: 'connecting', durablePosition: Infinity }
+    const session: Session = {
+      connection: new Connection(link),
+      phase: 'connecting',
+      durablePosition: Infinity,
+      resyncPercent: 0,
+      isSettling: false,
+    }
     this.#session = session
     const close = (reason: MirrorError): void => this.#disconnect(session, reason)
     if (this.#replica.stopReason) close(this.#replica.stopReason)
@@ -161,12 +180,52 @@ export class Primary {
   continueAlone({ epoch, count }: Outdating): Promise<void> {
     return this.#turn.run(async () => {
       if (epoch !== this.#replica.header.epoch || count <= this.#outdatedCount) return
-      await this.#replica.saveHeader({ isAlone: true, outdatedCount: count })
-      this.#isAlone = true
-      this.#outdatedCount = count
-      // The standby must hear in a new handshake that the primary is ahead.
-      this.#disconnect(this.#session, new MirrorError('disconnected', 'the standby was recorded as outdated'))
+      await this.#goAlone(count, 'the standby was recorded as outdated')
     })
+  }
+
+  /** Keeps serving in a later epoch, whose counts start again at 1. Ignores an epoch that is not later. */
+  advanceEpoch(epoch: number): Promise<void> {
+    return this.#turn.run(async () => {
+      if (epoch <= this.#replica.header.epoch) return
+      await this.#replica.saveHeader({ epoch, outdatedCount: 0 })
+      this.#outdatedCount = 0
+      this.#announceHeader()
+    })
+  }
+
+  /**
+   * Completes like a flush, when every image that can be promoted has the size. Only then may the file system grow.
+   * Never shrinks. Rejects with `too-small` if this image file has not been enlarged, and with `disk-full`.
+   */
+  async grow(sizeBytes: number): Promise<void> {
+    const geometry = { ...this.#replica.geometry, sizeBytes }
+    assertValidSize(geometry)
+    const resize = async (): Promise<void> => {
+      if (sizeBytes <= this.#replica.geometry.sizeBytes) return
+      this.#intents.enlarge(regionCount(geometry))
+      await this.#replica.resize(sizeBytes)
+      this.#announceHeader()
+    }
+    // A check of the last region must not store a hash of its old length.
+    await this.#checkTurn.run(() => this.#turn.run(resize))
+    await this.flush()
+  }
+
+  /**
+   * Prepares a planned end of the connection: holds new changes until it ends, flushes, and clears the write intents,
+   * so that the next connection compares nothing. Does nothing unless the standby is in sync.
+   */
+  async settle(): Promise<void> {
+    const session = this.#session
+    if (session?.phase !== 'in-sync') return
+    session.isSettling = true
+    const hasEnded = (): boolean => session !== this.#session
+    await this.#until(() => hasEnded() || this.#runningChanges === 0 || this.#isDiskFull)
+    const position = this.#position
+    this.#requestSync()
+    await this.#until(() => hasEnded() || this.#isConfirmed(position))
+    await Promise.all([this.#sweepIfShared(), this.#sweepIfShared()])
   }
 
   /** Tries the changes again that found the disk full. */
@@ -177,10 +236,7 @@ export class Primary {
 
   /** Clears the write intents of regions without a change since the previous call. Call it at intervals. */
   sweep(): void {
-    if (this.#isInSync && this.#isConfirmed(this.#sweptPosition)) {
-      this.#sweptPosition = this.#position
-      this.#inBackground(this.#intents.sweep())
-    }
+    this.#inBackground(this.#sweepIfShared())
     this.#requestSync()
   }
 
@@ -202,6 +258,10 @@ export class Primary {
     return this.#session?.phase === 'in-sync'
   }
 
+  get #isStreaming(): boolean {
+    return this.#session !== undefined && this.#session.phase !== 'connecting'
+  }
+
   /** A file system treats what it reads at mount as durable, so even reads must wait until a failover would keep it. */
   get #isServing(): boolean {
     return !this.#replica.stopReason && (this.#isAlone || this.#isInSync)
@@ -212,8 +272,8 @@ export class Primary {
     return Math.min(this.#durablePosition, this.#session?.durablePosition ?? Infinity)
   }
 
-  get #hasRoom(): boolean {
-    return this.#position - this.#sharedPosition < this.#limits.windowBytes
+  #hasRoom(windowBytes: number): boolean {
+    return this.#position - this.#sharedPosition < windowBytes
   }
 
   #isConfirmed(position: number): boolean {
@@ -224,8 +284,13 @@ export class Primary {
   async #change(change: Change): Promise<void> {
     const range = rangeOf(change)
     assertInside(this.#replica.geometry, range)
-    await this.#until(() => this.#isServing && this.#hasRoom)
+    const { windowBytes, smallChangeBytes } = this.#limits
+    const window = range.length <= smallChangeBytes ? 2 * windowBytes : windowBytes
+    await this.#until(() => this.#isServing && this.#hasRoom(window) && !this.#session?.isSettling)
+    this.#runningChanges++
     await this.#intents.announce(range, () => this.#applyWhenPossible(change)).catch(() => this.#holdUntilClosed())
+    this.#runningChanges--
+    if (this.#session?.isSettling) this.#changed.notify()
   }
 
   /** Waits for space outside the turn, so that overwrites and discards can pass. */
@@ -253,7 +318,32 @@ export class Primary {
   }
 
   #stream(message: Message): void {
-    if (this.#session?.phase !== 'connecting') this.#session?.connection.send(message)
+    if (this.#isStreaming) this.#session!.connection.send(message)
+  }
+
+  /** Tells the standby of a new epoch or size. Hold the turn. */
+  #announceHeader(): void {
+    const { epoch, geometry } = this.#replica.header
+    // The next flush must wait for the standby to store it.
+    this.#position += geometry.blockBytes
+    this.#stream({ type: 'update', epoch, sizeBytes: geometry.sizeBytes })
+    if (this.#isStreaming) this.#changed.notify()
+    else this.#disconnect(this.#session, new MirrorError('disconnected', 'the volume changed during the handshake'))
+  }
+
+  /** Hold the turn. */
+  async #goAlone(outdatedCount: number, why: string): Promise<void> {
+    await this.#replica.saveHeader({ isAlone: true, outdatedCount })
+    this.#isAlone = true
+    this.#outdatedCount = outdatedCount
+    // The standby must hear in a new handshake that the primary is ahead.
+    this.#disconnect(this.#session, new MirrorError('disconnected', why))
+  }
+
+  async #sweepIfShared(): Promise<void> {
+    if (!this.#isStreaming || this.#sweptPosition > this.#sharedPosition) return
+    this.#sweptPosition = this.#position
+    await this.#intents.sweep()
   }
 
   /** Starts the syncs of both disks in parallel. */
@@ -270,10 +360,18 @@ export class Primary {
   }
 
   #receive(session: Session, message: Message): void {
+    // The standby may have withdrawn an old connection's `leave` since.
+    if (session !== this.#session) return
+    const { connection } = session
     if (message.type === 'flushed' && message.position <= this.#requestedPosition) {
       session.durablePosition = message.position
       this.#changed.notify()
-    } else if (!session.connection.resolve(message)) this.#disconnect(session, unexpected(message))
+    } else if (message.type === 'leave' && this.#isStreaming) {
+      // Any later resync ends in a later turn, so the standby keeps its mark until this has run.
+      this.#inBackground(this.#turn.run(() => this.#goAlone(this.#outdatedCount, 'the standby has left')))
+    } else if (message.type === 'settle') {
+      this.#inBackground(this.settle().then(() => connection.send({ type: 'settled' })))
+    } else if (!connection.resolve(message)) this.#disconnect(session, unexpected(message))
   }
 
   async #bringInSync(session: Session): Promise<void> {
@@ -283,7 +381,10 @@ export class Primary {
     connection.send({ type: 'begin', isAhead: this.#isAlone })
     session.durablePosition = this.#position
     this.#enter(session, 'resyncing')
-    await resync(this.#source, connection, this.#limits.chunkBytes)
+    await resync(this.#source, connection, this.#limits, (percent) => {
+      if (percent !== session.resyncPercent) this.#changed.notify()
+      session.resyncPercent = percent
+    })
 
     this.#enter(session, 'finishing')
     await connection.request({ type: 'finish' }, 'finished')
@@ -291,13 +392,15 @@ export class Primary {
       connection.assertOpen()
       this.#isAlone = false
       await this.#replica.saveHeader({ isAlone: false })
-      this.#enter(session, 'in-sync')
     })
+    await connection.request({ type: 'rejoin' }, 'rejoined')
+    this.#enter(session, 'in-sync')
   }
 
   /** Afterwards, the write intents cover every region in which this standby may differ. */
   async #pair(connection: Connection): Promise<void> {
-    const { volumeId, geometry, epoch, imageId, peerId } = this.#replica.header
+    // The previous handshake may still be storing another peer.
+    const { volumeId, geometry, epoch, imageId, peerId } = await this.#turn.run(async () => this.#replica.header)
     const welcome = await connection.request({ type: 'hello', volumeId, geometry, epoch, imageId, peerId }, 'welcome')
     await this.#intents.mark(new RegionSet(welcome.bytes))
     if (welcome.isPaired) return

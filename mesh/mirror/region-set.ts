@@ -18,6 +18,11 @@ export class RegionSet {
     return this.bytes.every((byte) => byte === 0)
   }
 
+  /** A copy with room for at least this many regions. */
+  enlarged(regionCount: number): RegionSet {
+    return RegionSet.empty(Math.max(regionCount, this.bytes.length * 8)).union(this)
+  }
+
   has(region: number): boolean {
     return ((this.bytes[region >> 3] ?? 0) & (1 << (region & 7))) !== 0
   }

@@ -3,19 +3,22 @@ import { Semaphore } from '../concurrency/semaphore.ts'
 import { batched } from './batched.ts'
 import { hashBytes } from './blocks.ts'
 import { MirrorError } from './error.ts'
-import { assertInside, type Geometry, type Range, regionCount, regionsOf } from './geometry.ts'
+import { assertInside, assertValidSize, type Geometry, type Range, regionCount, regionsOf } from './geometry.ts'
 import { decodeHeader, encodeHeader, type Header, headerBytes, headerOffsets, layoutOf } from './header.ts'
 import { type Change, rangeOf } from './message.ts'
 import type { DiskFile, Files } from './ports.ts'
 import { RegionSet } from './region-set.ts'
 
 /** `imageId` must be random. `isConsistent` is true for a first primary, and false for an image that awaits its data. */
-export type NewImage = Pick<Header, 'volumeId' | 'geometry' | 'imageId' | 'isConsistent'>
+export type NewImage = Pick<Header, 'volumeId' | 'geometry' | 'imageId' | 'isConsistent'> &
+  Partial<Pick<Header, 'isOutdated' | 'isAlone'>>
 
 /** Fills a new metadata file. The image may have any content. */
 export async function formatMetadata(metadata: DiskFile, image: NewImage): Promise<void> {
+  assertValidSize(image.geometry)
+  const { isOutdated = false, isAlone = false } = image
   const bytes = new Uint8Array(layoutOf(image.geometry).sizeBytes)
-  const header = encodeHeader({ ...image, peerId: '', epoch: 0, isAlone: false, outdatedCount: 0 })
+  const header = encodeHeader({ ...image, peerId: '', epoch: 0, isOutdated, isAlone, outdatedCount: 0 })
   for (const offset of headerOffsets) bytes.set(header, offset)
   await metadata.write(0, bytes)
   await metadata.sync()
@@ -48,7 +51,7 @@ export class Replica {
   readonly #metadataTurn = new Semaphore(1)
   readonly #running = new Set<Promise<unknown>>()
   /** The regions whose stored hash is valid. */
-  readonly #hashed: RegionSet
+  #hashed: RegionSet
   #header: Header
   #stopReason: MirrorError | undefined
 
@@ -115,34 +118,38 @@ export class Replica {
     )
   }
 
-  /** The start of the first block with data at or after `offset`, or the image's size. */
-  async nextData(offset: number): Promise<number> {
+  /** The start of the first block with data in the range or after it, or the image's size. */
+  async nextData(range: Range): Promise<number> {
+    assertInside(this.geometry, range)
     const { sizeBytes, blockBytes } = this.geometry
-    const found = await this.#use(() => this.#files.image.nextData(offset))
-    return Math.min(sizeBytes, Math.floor(found / blockBytes) * blockBytes)
+    const found = await this.#use(() => this.#files.image.nextData(range.offset))
+    return found < sizeBytes ? Math.floor(found / blockBytes) * blockBytes : sizeBytes
   }
 
   /** A full disk rejects with `disk-full`, and does not stop the replica. Must not overlap `apply` or `storeHash`. */
   async apply(change: Change): Promise<void> {
     const range = rangeOf(change)
     assertInside(this.geometry, range)
-    const hashed = regionsOf(this.geometry, range).filter((region) => this.#hashed.has(region))
-    for (const region of hashed) this.#hashed.delete(region)
-    if (hashed.length > 0) await this.#saveHashed()
-
+    await this.#forgetHashes(range)
     const { image } = this.#files
-    const isFull = await this.#use(async () => {
-      try {
-        await (change.type === 'write'
-          ? image.write(change.offset, change.bytes)
-          : image.discard(change.offset, change.length))
-        return false
-      } catch (error) {
-        if ((error as { code?: string }).code === 'ENOSPC') return true
-        throw error
-      }
-    })
-    if (isFull) throw new MirrorError('disk-full', 'the disk is full; free some space on this server')
+    await this.#useSpace(() =>
+      change.type === 'write' ? image.write(change.offset, change.bytes) : image.discard(change.offset, change.length),
+    )
+  }
+
+  /**
+   * Saves the size and the other changes in one step. New space reads as zeros, so it is equal on both disks. Rejects
+   * with `too-small` or `disk-full` without stopping the replica. Must not overlap `apply`, `storeHash` or `saveHeader`.
+   */
+  async resize(sizeBytes: number, changes: Partial<Header> = {}): Promise<void> {
+    const before = this.geometry
+    const geometry = { ...before, sizeBytes }
+    assertValidSize(geometry)
+    const offset = Math.min(sizeBytes, before.sizeBytes)
+    const difference = { offset, length: Math.abs(sizeBytes - before.sizeBytes) }
+    if (sizeBytes > before.sizeBytes) await this.#prepareGrowth(geometry)
+    if (difference.length > 0) await this.#forgetHashes(difference)
+    await this.saveHeader({ ...changes, geometry })
   }
 
   async storedHash(region: number): Promise<Uint8Array | undefined> {
@@ -179,6 +186,27 @@ export class Replica {
     await Promise.allSettled(this.#running)
   }
 
+  async #prepareGrowth(geometry: Geometry): Promise<void> {
+    const { image, metadata } = this.#files
+    const { sizeBytes } = geometry
+    const fileBytes = await this.#use(() => image.size())
+    if (fileBytes < sizeBytes)
+      throw new MirrorError('too-small', `the image file has ${fileBytes} bytes; enlarge it to ${sizeBytes} bytes`)
+    // Space that is only allocated has no data, and stays allocated.
+    const leftover = await this.#use(() => image.nextData(this.geometry.sizeBytes))
+    if (leftover < sizeBytes) await this.#useSpace(() => image.discard(leftover, sizeBytes - leftover))
+    await this.sync()
+    const end = layoutOf(this.geometry).sizeBytes
+    await this.#useSpace(() => metadata.write(end, new Uint8Array(layoutOf(geometry).sizeBytes - end)))
+    this.#hashed = this.#hashed.enlarged(regionCount(geometry))
+  }
+
+  async #forgetHashes(range: Range): Promise<void> {
+    const hashed = regionsOf(this.geometry, range).filter((region) => this.#hashed.has(region))
+    for (const region of hashed) this.#hashed.delete(region)
+    if (hashed.length > 0) await this.#saveHashed()
+  }
+
   #hashOffset(region: number): number {
     return layoutOf(this.geometry).hashes + region * hashBytes
   }
@@ -192,6 +220,17 @@ export class Replica {
       await this.#use(() => this.#files.metadata.write(offset, bytes))
       await this.#use(() => this.#files.metadata.sync())
     })
+  }
+
+  /** Like `#use`, but a full disk does not stop the replica. */
+  async #useSpace(call: () => Promise<void>): Promise<void> {
+    const isFull = await this.#use(() =>
+      call().then(
+        () => false,
+        (error) => (error?.code === 'ENOSPC' ? true : Promise.reject(error)),
+      ),
+    )
+    if (isFull) throw new MirrorError('disk-full', 'the disk is full; free some space on this server')
   }
 
   async #use<T>(call: () => Promise<T>): Promise<T> {

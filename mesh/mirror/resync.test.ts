@@ -12,12 +12,10 @@ describe('a resync', () => {
     pair.b.disk.image.overwrite(0, [9])
     pair.b.disk.image.overwrite(56, [9])
     pair.start()
-    expect(pair.sent('compare', 'write', 'discard')).toEqual([
-      { type: 'compare', offset: 0, length: 4 },
+    expect(pair.sent('compare')).toMatchObject([0, 4, 6, 10, 24, 28, 30, 34, 56].map((offset) => ({ offset })))
+    expect(pair.sent('write', 'discard')).toEqual([
       { type: 'discard', offset: 0, length: 2 },
-      { type: 'compare', offset: 24, length: 4 },
       { type: 'write', offset: 24, bytes: bytes(0, 1, 2, 3) },
-      { type: 'compare', offset: 56, length: 1 },
       { type: 'discard', offset: 56, length: 1 },
     ])
   })
@@ -30,10 +28,10 @@ describe('a resync', () => {
     pair.write(12, 2, 2, 0, 0, 1, 1)
     pair.connect()
     expect(pair.sent('compare', 'write', 'discard')).toEqual([
-      { type: 'compare', offset: 12, length: 4 },
+      { type: 'compare', offset: 12, length: 4, percent: 0 },
+      { type: 'compare', offset: 16, length: 2, percent: 0 },
       { type: 'write', offset: 12, bytes: bytes(2, 2) },
       { type: 'discard', offset: 14, length: 2 },
-      { type: 'compare', offset: 16, length: 2 },
     ])
   })
 

@@ -1,45 +1,77 @@
 /** Compares the marked regions with the standby, and sends the blocks that differ. New changes are forwarded meanwhile. */
 import { blockHashes, differences } from './blocks.ts'
 import type { Connection } from './connection.ts'
-import { type Range, rangeOfRegion } from './geometry.ts'
+import { type Range, rangeOfRegion, regionsOf } from './geometry.ts'
+import type { Limits } from './limits.ts'
 import type { MessageOf } from './message.ts'
 import type { Replica } from './replica.ts'
 import type { Source } from './source.ts'
 
-/** The primary must already forward its changes. Every earlier change is marked, so the snapshot of the marks is enough. */
-export async function resync(source: Source, connection: Connection, chunkBytes: number): Promise<void> {
+/**
+ * The primary must forward its changes from the moment of this call. Every earlier change is marked, so the snapshot of
+ * the marks is enough. Sweeps can unmark the regions that are done, so that the next resync does not repeat them.
+ */
+export async function resync(
+  source: Source,
+  connection: Connection,
+  { chunkBytes, aheadChunks }: Limits,
+  onProgress: (percent: number) => void,
+): Promise<void> {
   const { geometry } = source.replica
   const { marked } = source.intents
-  for (let offset = 0; offset < geometry.sizeBytes;) {
-    const region = Math.floor(offset / geometry.regionBytes)
-    const range = rangeOfRegion(geometry, region)
-    const end = range.offset + range.length
-    if (!marked.has(region)) offset = end
-    else offset = await repair(source, connection, { offset, length: Math.min(chunkBytes, end - offset) })
+  const regions = regionsOf(geometry, { offset: 0, length: geometry.sizeBytes }).filter((region) => marked.has(region))
+  const pins = source.intents.pin(regions)
+  const endOf = ({ offset, length }: Range): number => offset + length
+  const asked: { chunk: Range; hashes: Promise<MessageOf<'hashes'>> }[] = []
+  /** Everything before this offset has been asked for, or needs no comparison. */
+  let next = 0
+  let [askedRegions, doneRegions, percent] = [0, 0, 0]
+  for (;;) {
+    while (asked.length < aheadChunks && askedRegions < regions.length) {
+      const range = rangeOfRegion(geometry, regions[askedRegions]!)
+      const offset = Math.max(next, range.offset)
+      const chunk = { offset, length: Math.min(chunkBytes, endOf(range) - offset) }
+      if (chunk.length <= 0) askedRegions++
+      else {
+        asked.push({ chunk, hashes: connection.request({ type: 'compare', ...chunk, percent }, 'hashes') })
+        next = endOf(chunk)
+      }
+    }
+    const oldest = asked.shift()
+    const unfinished = oldest ? Math.floor(oldest.chunk.offset / geometry.regionBytes) : Infinity
+    while (regions[doneRegions]! < unfinished) pins.unpin(regions[doneRegions++]!)
+    if (!oldest) return
+    percent = Math.floor((100 * doneRegions) / regions.length)
+    onProgress(percent)
+    next = Math.max(next, await repair(source, oldest.chunk, await oldest.hashes))
   }
 }
 
+/** Does not read a hole. Only a hole lies between the range and `nextData`. */
+async function scan(replica: Replica, range: Range): Promise<{ bytes: Uint8Array; nextData: number }> {
+  const nextData = await replica.nextData(range)
+  const isHole = nextData >= range.offset + range.length
+  return { bytes: isHole ? new Uint8Array(range.length) : await replica.readRange(range), nextData }
+}
+
 /** The standby's response to `compare`. */
-export async function hashesOf(replica: Replica, { offset, length }: Range): Promise<MessageOf<'hashes'>> {
-  const bytes = blockHashes(await replica.readRange({ offset, length }), replica.geometry.blockBytes)
-  return { type: 'hashes', bytes, nextData: await replica.nextData(offset + length) }
+export async function hashesOf(replica: Replica, range: Range): Promise<MessageOf<'hashes'>> {
+  const { bytes, nextData } = await scan(replica, range)
+  return { type: 'hashes', bytes: blockHashes(bytes, replica.geometry.blockBytes), nextData }
 }
 
 /**
- * Returns where to continue: after the chunk, and after any hole that both images have there.
+ * Returns the end of a hole that both images have from the chunk on, or an earlier offset.
  *
  * The two images are read at different times, but no lock is needed: a byte that changes meanwhile is forwarded, and every
  * other byte is the same at both times.
  */
-async function repair(source: Source, connection: Connection, chunk: Range): Promise<number> {
-  const { replica } = source
+async function repair(source: Source, chunk: Range, theirs: MessageOf<'hashes'>): Promise<number> {
   await source.untilRoom()
-  const theirs = await connection.request({ type: 'compare', ...chunk }, 'hashes')
-  await source.turn.run(async () => {
-    const bytes = await replica.readRange(chunk)
-    for (const change of differences(chunk.offset, bytes, theirs.bytes, replica.geometry.blockBytes))
+  return source.turn.run(async () => {
+    const { bytes, nextData } = await scan(source.replica, chunk)
+    for (const change of differences(chunk.offset, bytes, theirs.bytes, source.replica.geometry.blockBytes))
       source.forward(change)
+    return Math.min(nextData, theirs.nextData)
   })
-  const end = chunk.offset + chunk.length
-  return Math.max(end, Math.min(theirs.nextData, await replica.nextData(end)))
 }

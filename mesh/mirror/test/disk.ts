@@ -17,7 +17,7 @@ const systemError = (code: string): Error => Object.assign(new Error(code), { co
 export class SimulatedFile {
   /** What reads return. */
   cache: Uint8Array
-  readonly durable: Uint8Array
+  durable: Uint8Array
   /** Oldest first. A power cut keeps any of their bytes. */
   unflushed: { offset: number; bytes: Uint8Array }[] = []
   /** Writes into holes fail. */
@@ -39,6 +39,13 @@ export class SimulatedFile {
     this.cache.set(bytes, offset)
     this.durable.set(bytes, offset)
     this.durableVersion++
+  }
+
+  /** What the agent does before the volume grows. */
+  enlarge(sizeBytes: number): void {
+    const padding = new Uint8Array(Math.max(0, sizeBytes - this.cache.length))
+    this.cache = Uint8Array.of(...this.cache, ...padding)
+    this.durable = Uint8Array.of(...this.durable, ...padding)
   }
 
   cutPower(random: Random): void {
@@ -107,6 +114,7 @@ export class SimulatedFile {
           for (const write of this.unflushed) fresh.set(write.bytes, write.offset)
           this.cache.set(fresh.subarray(offset, offset + length), offset)
         }),
+      size: () => call('size', () => this.cache.length),
       nextData: (offset) =>
         call('nextData', () => {
           const found = this.cache.findIndex((byte, index) => index >= offset && byte > 0)

@@ -55,9 +55,9 @@ export class Pair {
     return outcome
   }
 
-  openPrimary(server: Server, epoch: number): Outcome<Primary> {
+  openPrimary(server: Server, epoch: number, isForced = false): Outcome<Primary> {
     server.killProcess()
-    const outcome = this.run(Primary.open(server.files(), epoch, limits))
+    const outcome = this.run(Primary.open(server.files(), epoch, { limits, isForced }))
     server.primary = outcome.value
     return outcome
   }

@@ -28,6 +28,7 @@ const portOf = (file: FileHandle): ImageFile => ({
   dropCache: async (range) =>
     expect(libc.posix_fadvise(file.fd, range?.offset ?? 0, range?.length ?? 0, dontNeed)).toBe(0),
   discard: async (offset, length) => expect(libc.fallocate(file.fd, punchHoleAndKeepSize, offset, length)).toBe(0),
+  size: async () => (await file.stat()).size,
   nextData: async (offset) => {
     const found = Number(libc.lseek(file.fd, offset, seekData))
     return found < 0 ? Infinity : found
@@ -63,7 +64,8 @@ test('a sparse image of 100 GiB is mirrored, repaired and promoted', async () =>
   const far: Receiver = standby.accept(linkTo(() => near))
   const near: Receiver = primary.connect(linkTo(() => far))
   while (primary.status.standby !== 'in-sync') await primary.nextChange()
-  primary.sweep()
+  await primary.flush()
+  for (let count = 0; count < 2; count++) primary.sweep()
 
   const region = earlyOffset / geometry.regionBytes
   expect(await primary.check(region)).toBe('equal')

@@ -4,16 +4,17 @@ import { Random } from '../../../test/random/random.ts'
 import { MirrorError, type MirrorErrorCode } from '../error.ts'
 import type { Geometry } from '../geometry.ts'
 import { decodeHeader, type Header, headerBytes, headerOffsets, layoutOf } from '../header.ts'
+import type { Limits } from '../limits.ts'
 import type { Message } from '../message.ts'
 import type { Files, Link, Receiver } from '../ports.ts'
-import type { Limits, Primary } from '../primary.ts'
+import type { Primary } from '../primary.ts'
 import { formatMetadata, type NewImage } from '../replica.ts'
 import type { Standby } from '../standby.ts'
 import { type DiskHost, SimulatedDisk, SimulatedFile } from './disk.ts'
 
 /** Ten regions of three blocks. The last region and its last block are incomplete. */
-export const geometry: Geometry = { sizeBytes: 57, regionBytes: 6, blockBytes: 2 }
-export const limits: Limits = { windowBytes: 24, chunkBytes: 4, aheadRegions: 2 }
+export const geometry: Geometry = { sizeBytes: 57, maxSizeBytes: 110, regionBytes: 6, blockBytes: 2 }
+export const limits: Limits = { windowBytes: 24, smallChangeBytes: 1, chunkBytes: 4, aheadChunks: 3, aheadRegions: 2 }
 
 /** Everything that can happen next. The seed chooses the order. */
 export class Scheduler {
@@ -60,7 +61,10 @@ export class Scheduler {
 let diskCount = 0
 
 export function newDisk(scheduler: Scheduler, image: Partial<NewImage> = {}): SimulatedDisk {
-  const disk = new SimulatedDisk(new SimulatedFile(geometry.sizeBytes), new SimulatedFile(layoutOf(geometry).sizeBytes))
+  const disk = new SimulatedDisk(
+    new SimulatedFile((image.geometry ?? geometry).sizeBytes),
+    new SimulatedFile(layoutOf({ ...geometry, sizeBytes: geometry.maxSizeBytes }).sizeBytes),
+  )
   const host: DiskHost = {
     random: scheduler.random,
     later: (action) => action(),

@@ -301,7 +301,7 @@ export class Simulation {
   #openPrimary(server: Server, epoch: number): void {
     const isStale = epoch < this.#volume.epoch
     const refusals = ['EIO', 'disk-failed', 'old-epoch', ...(isStale ? ['inconsistent'] : [])]
-    this.#whileBusy(server, Primary.open(server.files(), epoch, limits), refusals, (primary) => {
+    this.#whileBusy(server, Primary.open(server.files(), epoch, { limits }), refusals, (primary) => {
       const mount: Mount = { primary, epoch, runningRequests: 1 }
       server.primary = primary
       this.#mounts.set(server, mount)
