@@ -253,6 +253,11 @@ testInNamespace(
         )
         return names.length === steady.length * 2
       })
+      const restarted = (await running()).filter(
+        ({ labels, metadata }) => /^p\d+$/.test(labels['io.kubernetes.pod.name']!) && metadata!.attempt > 0,
+      )
+      const isSteady = (name: string) => Number(name.slice(1)) % 4 !== 3
+      expect(restarted.map(({ labels }) => labels['io.kubernetes.pod.name']!).filter(isSteady)).toEqual([])
       for (const { metadata } of pods) agent.tell({ do: 'delete', name: metadata!.name!, graceSeconds: 0 })
       await until('everything is gone', async () => (await connection.runtime.listPodSandbox({})).items.length === 0)
       // After an interrupted container start, a shim outlives its sandbox. The agent looks for such shims, and for what they

@@ -46,6 +46,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/network/host-firewall/firewalld.ts': [1, "firewall-cmd's output"],
   'agent/worker/image/images.ts': [2, 'containerd names a corrupt layer only in its message'],
   'agent/worker/image/pull-errors.ts': [3, "containerd gives a registry's outage and its refusal the same code"],
+  'agent/worker/pod/plan/interrupted-start.ts': [1, 'containerd names the failed step of a start only in its message'],
   'agent/worker/repair/lost-layers.ts': [1, 'containerd has no code for a missing layer'],
   'agent/worker/repair/sandbox-probe.ts': [1, "the CRI has no codes for a CNI plugin's errors"],
   'agent/worker/runtime/orphaned-task.ts': [1, 'containerd names the task only in its message'],

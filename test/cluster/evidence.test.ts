@@ -62,6 +62,8 @@ test("a container's crash and the agent's stops are known after the pod and its 
     /stopped gracefully on .* UTC\.\nThe agent was killed.*started again.*\n.*till could not be asked/,
   )
   for (const why of ofPod) expect(why).toMatch(/crashed on .* on node till, with exit status 3.*\n {2}\| bad row 17\n/)
+  // The kill may interrupt a restart of the container, which containerd records as an exit with this status.
+  expect(ofPod.join()).not.toContain('status 128')
   expect((await run(['grep', '-rl', 'bad row 17', operationsLog, audit, `${hub.directory}/agent.log`])).stdout).toBe('')
 }, 300_000)
 

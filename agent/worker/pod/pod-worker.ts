@@ -16,6 +16,7 @@ import type { PodContext } from './context/pod-context.ts'
 import type { WorkerContext } from './context/worker-context.ts'
 import { PodExecutor } from './executor.ts'
 import { forgetOldImages } from './plan/image-change.ts'
+import { undoInterruptedStarts } from './plan/interrupted-start.ts'
 import { planPod } from './plan/plan.ts'
 import { lostRunFailure } from './plan/restart.ts'
 import {
@@ -285,6 +286,7 @@ export class PodWorker {
     const { clock } = this.#parts
     if (!this.#isAsRead) this.#runtime = await readPodState(this.#parts.connection, this.uid, this.#known)
     this.#isAsRead = false
+    undoInterruptedStarts(this.pod, this.#runtime, this.memory)
     await readUsers(this.#parts.connection, this.pod, this.#runtime.containers)
     this.#reporter.readTerminationMessages(this.#known)
     this.#resizer.settle()

@@ -343,6 +343,41 @@ describe('what goes wrong', () => {
     expect(model.settle()).toEqual(['volumes', 'remove a/0', 'start a/0'])
   })
 
+  /** The container as containerd records it after a failed start. */
+  function afterFailedStart(restartPolicy: 'Always' | 'Never', step: 'create' | 'start'): PodModel {
+    const model = new PodModel(testPod({ restartPolicy }))
+    while (model.runtime.containers.length === 0) model.step()
+    const message = `failed to ${step} containerd task: context canceled`
+    Object.assign(model.runtime.containers[0]!, { state: 'exited', exitCode: 128, reason: 'StartError', message })
+    return model
+  }
+
+  test.each([
+    ['Always', 'start'],
+    ['Never', 'create'],
+  ] as const)("a start that the agent's death interrupts is no restart (%s, %s)", (policy, step) => {
+    const model = afterFailedStart(policy, step)
+    model.restartWorker()
+    expect(model.settle()).toEqual(['volumes', 'remove a/0', 'start a/0'])
+    expect(model.containerStatus('a')).toMatchObject({ restartCount: 0, state: { running: {} } })
+    expect(model.containerStatus('a')!.lastState).toEqual({})
+  })
+
+  test('a program that may have begun before the interruption, and must not run twice, is a disruption', () => {
+    const model = afterFailedStart('Never', 'start')
+    model.restartWorker()
+    expect(model.settle()).toEqual(['stop s0', 'release'])
+    expect(model.pod.status!.conditions).toContainEqual(expect.objectContaining({ type: 'DisruptionTarget' }))
+  })
+
+  test('a start that an agent has seen fail counts, also for the next agent', () => {
+    const model = afterFailedStart('Always', 'start')
+    model.memory.failures.set('a', { waiting: { reason: 'RunContainerError' }, retryAtMs: startMs + 1, delayMs: 1 })
+    expect(model.settle()).toEqual([])
+    model.restartWorker()
+    expect(model.settle()).toEqual(['volumes', 'start a/1'])
+  })
+
   test.each(['liveness', 'startup'] as const)('a failed %s probe ends the container, which is restarted', (kind) => {
     const model = new PodModel(testPod({ containers: [container('a', { startupProbe: {} })] }))
     model.settle()

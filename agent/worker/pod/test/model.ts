@@ -10,6 +10,7 @@ import {
 } from '../../model/state.ts'
 import type { Action } from '../plan/action.ts'
 import { forgetOldImages } from '../plan/image-change.ts'
+import { undoInterruptedStarts } from '../plan/interrupted-start.ts'
 import { planPod } from '../plan/plan.ts'
 import { backOffOf, lastRestartAllMs, raiseBackOff } from '../plan/restart.ts'
 import { podStatus } from '../status/status.ts'
@@ -43,6 +44,7 @@ export class PodModel {
 
   /** One plan, and its actions up to `limit`; the number done. */
   step(limit = Number.POSITIVE_INFINITY): number {
+    undoInterruptedStarts(this.pod, this.runtime, this.memory)
     forgetOldImages(this.pod, this.runtime, this.memory)
     const plan = planPod({ ...this, runtime: structuredClone(this.runtime) })
     const { pod, runtime, memory, nowMs } = this
