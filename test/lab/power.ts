@@ -6,6 +6,7 @@ import { thawAll } from '../../agent/worker/pod-freeze.ts'
 import { stateDirectoryOf } from '../../agent/worker/runtime/state-directory.ts'
 import { cgroupDirectories, removeCgroups } from './cgroups.ts'
 import { output, run } from './command.ts'
+import { detachFuseLoops, mirrorProcessesOn } from './mirror-process.ts'
 import type { Server } from './server.ts'
 import { untilEqual } from './until.ts'
 
@@ -19,7 +20,7 @@ const namespaces = '/run/netns'
 export async function cutPower(server: Server, cgroupRoot: string): Promise<void> {
   const worker = join(server.dataDirectory, 'worker')
   const state = stateDirectoryOf(worker)
-  const runDirectories = [state, `${state}-guard`, `${state}-responder`]
+  const runDirectories = [state, `${state}-guard`, `${state}-responder`, `${state}-mirror`]
   const processes = () => [
     ...processesIn(cgroupRoot),
     ...processesNaming([server.dataDirectory, ...runDirectories].map((directory) => `${directory}/`)),
@@ -29,7 +30,9 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   const killed = new Set<number>()
   // Repeated, because a process can start another between the listing and the signal.
   const killRemaining = async () => {
-    const found = processes()
+    // The mirror process is last, so that no pod sees its I/O errors. A pod that waits for a held write dies only with it.
+    const mirrors = await mirrorProcessesOn(server.host)
+    const found = [...processes().filter((pid) => !mirrors.includes(pid)), ...mirrors]
     for (const pid of new Set(found)) {
       kill(pid)
       killed.add(pid)
@@ -47,7 +50,8 @@ export async function cutPower(server: Server, cgroupRoot: string): Promise<void
   const isUnlocked = isOpen(server.dataDirectory)
   // Before the containers' file systems are unmounted, because that flushes the disk.
   server.disk?.shutDown()
-  await unmountBelow([server.dataDirectory, state])
+  await detachFuseLoops([server.dataDirectory, ...runDirectories])
+  await unmountBelow([server.dataDirectory, ...runDirectories])
   // Other mount namespaces may have inherited the containers' mounts, which hold the disk until their directories are gone.
   for (const directory of runDirectories) rmSync(directory, { recursive: true, force: true })
   await detachLoopsBelow(server.dataDirectory)

@@ -5,6 +5,7 @@ import { GuardFiles } from '../../../agent/feature/sites/fencing/guard/files.ts'
 import { type DataDirectory, dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import { isCgroupV2 } from '../cgroups.ts'
 import { output } from '../command.ts'
+import { mirrorProcessesOn, mirrorProcessName } from '../mirror-process.ts'
 import { installedData, RealServer } from '../real-server.ts'
 import type { Server } from '../server.ts'
 import { passOnlyArp, type Repair, type SwitchPort } from './lan.ts'
@@ -36,6 +37,19 @@ export async function hangAgent(server: Server): Promise<Repair> {
 export async function hangContainerd(server: Server): Promise<Repair> {
   const pattern = `^[^ ]*containerd --config ${directoryOf(server).worker}/`
   return hang(server, Number(await shellOn(server, `pgrep --oldest --full '${pattern}'`)))
+}
+
+/** Undefined if the server runs no mirror process. */
+export async function mirrorPid(server: Server): Promise<number | undefined> {
+  if (!(server instanceof RealServer)) return (await mirrorProcessesOn(server.host))[0]
+  return Number(await shellOn(server, `pgrep --oldest --full '^${mirrorProcessName}( |$)' || true`)) || undefined
+}
+
+/** Returns whether the server had a mirror process. */
+export async function killMirror(server: Server): Promise<boolean> {
+  const pid = await mirrorPid(server)
+  if (pid !== undefined) await shellOn(server, `kill -KILL ${pid} || true`)
+  return pid !== undefined
 }
 
 /** Limits the agent of a network namespace to 4% of a CPU. With much less, it counts as not responding. */
