@@ -21,7 +21,7 @@ export interface Binding {
   arbiter: 'cluster' | 'router' | 'witness'
   /** For `skein node voters`. */
   voters?: number
-  /** The site's servers have their own kernel, with systemd and DRBD. */
+  /** The site's servers have their own kernel, with systemd. */
   hasRealHosts?: boolean
 }
 

@@ -53,7 +53,7 @@ async function replaceCluster(): Promise<void> {
 
 async function saveOutput(name: string, fault: ActiveFault): Promise<void> {
   const outputs = observersOf(world, fault).flatMap((machine) =>
-    ['skein health', `skein why ${fault.why ?? 'ingress/copied -n shop'}`].map(
+    ['skein health', `skein why ${fault.why ?? 'ingress/mirrored -n shop'}`].map(
       async (line) => `${machine.name}$ ${line}\n${(await world.admin.read(line, machine, 40_000)).text}`,
     ),
   )

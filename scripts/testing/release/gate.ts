@@ -17,14 +17,14 @@ export interface GatePart {
 
 /** The rounds to play of each seed. With the situations and the seed of `real-hosts`, they have every topology, feature and step (test/drill/seeds.test.ts). */
 const drillRounds: Record<number, number[]> = {
-  19: [1, 6, 19],
-  41: [1, 4, 140],
-  58: [1, 22, 3],
-  82: [1, 17, 30],
-  1037: [1, 10, 9],
-  1167: [1, 49, 120, 121],
-  1183: [1, 52, 2],
-  1375: [1, 24, 5],
+  19: [1, 6, 66],
+  41: [1, 4, 5],
+  58: [1, 10, 39],
+  82: [1, 10, 9],
+  1037: [1, 7, 52, 5],
+  1167: [1, 52, 48, 75],
+  1183: [1, 55, 84],
+  1375: [1, 42, 2],
 }
 
 const conformance = (group: string): Step =>
@@ -60,7 +60,7 @@ export const longGate: readonly GatePart[] = [
       longStep('test/cluster/cgroup-v2'),
       longStep('test/install/reboot'),
       longStep('test/storage/mirror-engine', 'debian-kernel', { SKEIN_GROUP: 'debian-kernel' }),
-      drill(['100057', [1, 6, 4, 117]]),
+      drill(['100057', [1, 36, 34, 4]]),
     ],
   },
   {

@@ -36,7 +36,7 @@ export async function deploy(world: World): Promise<void> {
     failover: world.has('automatic-failover') ? 'auto' : 'manual',
   })
   const labels = world.has('autonomy') ? { 'skein.local/autonomy': 'site' } : {}
-  const replicatedName = bound?.binding.hasRealHosts ? 'mirrored' : 'copied'
+  const replicatedName = bound ? 'mirrored' : 'copied'
   const objects = [
     ...(bound ? [] : [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } }]),
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'marker' }, stringData: { MARKER: marker } },
@@ -64,7 +64,7 @@ export async function deploy(world: World): Promise<void> {
     ledgers.push(new Ledger('project', 'project/data', 'compose'))
   }
   world.clients.start()
-  if (bound?.binding.hasRealHosts) world.tasks.set('mirror both PVCs that name no class', [() => bound.isMirrored()])
+  if (bound && !world.has('last-release')) world.tasks.set('mirror the protected PVCs', [() => bound.isMirrored()])
   world.tasks.set('make the first backup', [
     async () => ledgers.every(({ writes }) => writes.length > 0),
     ...random.sample(['schedule --volumes', 'take'], 2).map((words) => () => admin.succeeds(`skein backup ${words}`)),

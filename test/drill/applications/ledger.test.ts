@@ -42,6 +42,13 @@ test.each([
   expect(ledger.keptUntilMs(losses)).toBe(keptMs)
 })
 
+test('a protected volume may lose no write in a failover, also before it has its mirror', () => {
+  const ledger = new Ledger('db', 'shop/db', 'kubectl', true)
+  ledger.held = { primary: 's1', copies: ['s2'], atMs: 50_000 }
+  const losses = { lostDisks: new Set<string>(), isRewound: false, hasFailedOver: true }
+  expect(ledger.keptUntilMs(losses)).toBe(Number.POSITIVE_INFINITY)
+})
+
 test('a late response is no second writer, but a later request is', () => {
   expect(ledgerWith(['a', 1, 2], ['b', 4, 5], ['a', 3, 8]).overlap).toBeUndefined()
   expect(ledgerWith(['a', 1, 2], ['b', 4, 5], ['a', 6, 8]).overlap?.id).toBe('w6')

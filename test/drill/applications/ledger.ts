@@ -1,10 +1,8 @@
 /** The account of one application's acknowledged writes, which is kept outside the cluster. Pure. */
 
 export const copyIntervalSeconds = 5
-/** Of the class `skein-protected`. */
-export const protectedIntervalSeconds = 10
 /** A current copy lacks the writes since the primary's last check, which may be late on a busy machine. */
-export const copyLagMs = (intervalSeconds: number): number => 3 * intervalSeconds * 1000
+const copyLagMs = 3 * copyIntervalSeconds * 1000
 
 export interface Write {
   id: string
@@ -68,19 +66,15 @@ export class Ledger {
   }
 
   /** The manual promises to keep every write that was acknowledged before the returned time. */
-  keptUntilMs(
-    { lostDisks, isRewound, hasFailedOver, isMirrorOutdated }: Losses,
-    intervalSeconds = copyIntervalSeconds,
-  ): number {
+  keptUntilMs({ lostDisks, isRewound, hasFailedOver, isMirrorOutdated }: Losses): number {
     const { primary = '', copies, mirror } = this.held
     if (isRewound) return this.backedUpMs
     if (mirror && !(lostDisks.has(primary) && lostDisks.has(mirror)))
       return isMirrorOutdated ? this.held.atMs : Number.POSITIVE_INFINITY
-    if (!hasFailedOver && ![primary, ...this.servedBy].some((node) => lostDisks.has(node)))
+    // A protected volume never fails over to a copy.
+    if ((this.isProtected || !hasFailedOver) && ![primary, ...this.servedBy].some((node) => lostDisks.has(node)))
       return Number.POSITIVE_INFINITY
-    return [primary, ...copies].every((node) => lostDisks.has(node))
-      ? this.backedUpMs
-      : this.copiedMs - copyLagMs(intervalSeconds)
+    return [primary, ...copies].every((node) => lostDisks.has(node)) ? this.backedUpMs : this.copiedMs - copyLagMs
   }
 
   /** A write that its container accepted after a successor had acknowledged one. */

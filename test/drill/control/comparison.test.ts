@@ -33,21 +33,10 @@ function site({ a = [], b = [], ...others }: Faults): SiteHistory {
   return { servers, arbiterFaults: [], hasRouterVote: false, ...others }
 }
 
-test.each<[string, number, Faults]>([
-  ["the primary's death", 0, { a: down(100, 200) }],
-  ['no fault', 10, {}],
-  ["the standby's death", 10, { b: down(100, 200) }],
-  ['a planned stop', 10, { a: down(100, 200, 'shutdown') }],
-  ['an earlier failure', 10, { a: down(50, 80) }],
-  ['a hung agent and a power cycle', 10, { a: [...down(90, 150, 'agent'), ...down(150, 200)] }],
-])("after %s, %d of a copy's ten lost writes are violations", (_, count, faults) => {
-  expect(extraLosses(writes('a', 91, 100), false, site(faults))).toHaveLength(count)
-})
-
-test('a mirror may lose only what the control has lost too', () => {
+test('a protected volume may lose only what the control has lost too', () => {
   const history = site({ a: down(100, 200) })
   history.servers[0]!.kept = new Set(['w91000'])
-  expect(extraLosses(writes('a', 91, 100), true, history)).toEqual(writes('a', 91, 91))
+  expect(extraLosses(writes('a', 91, 100), history)).toEqual(writes('a', 91, 91))
 })
 
 test.each<[string, number, Faults]>([

@@ -25,8 +25,6 @@ export interface Outage {
   ms: number
 }
 
-/** A copy that lacks more than its interval plus 30 s waits for its primary, for longer than the drill's faults last. */
-const copyLossMs = 40_000
 /** A server that has returned needs up to this long to get its vote back. */
 const pairingMs = 60_000
 /** No vote moves between two faults that begin within this time. */
@@ -34,14 +32,9 @@ const togetherMs = 2000
 /** A longer time between two of its acknowledgements is an outage of the control. */
 const controlPauseMs = 10_000
 
-/** The lost writes that the control has kept. A copy may lack those around an unplanned failure of its primary. */
-export function extraLosses(missing: Write[], isMirrored: boolean, { servers }: SiteHistory): Write[] {
-  return missing.filter(({ id, node, sentMs, acknowledgedMs }) => {
-    const primary = servers.find(({ name }) => name === node)
-    const explains = ({ kind, startMs, endMs }: Fault): boolean =>
-      kind === 'failure' && startMs - copyLossMs <= acknowledgedMs && sentMs <= endMs
-    return primary?.kept.has(id) && (isMirrored || !primary.faults.some(explains))
-  })
+/** The lost writes that the control has kept. */
+export function extraLosses(missing: Write[], { servers }: SiteHistory): Write[] {
+  return missing.filter(({ id, node }) => servers.find(({ name }) => name === node)?.kept.has(id))
 }
 
 /** When a working server waits, because its partner is down and it cannot get the site's vote. */

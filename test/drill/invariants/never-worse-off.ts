@@ -17,9 +17,9 @@ export const invariant: Invariant = async ({ bound, round, controls, log }) => {
   }
   const limitMs = longOutageMs[bound.binding.hasRealHosts ? 'realHosts' : 'namespaces']
   const violations: string[] = []
-  for (const { pvc, missing, writes, held } of bound.protectedLedgers) {
+  for (const { pvc, missing, writes } of bound.protectedLedgers) {
     const isOverruled = round.rewound.has(pvc) || round.isTakenOver
-    const lost = isOverruled ? [] : extraLosses(missing, held.mirror !== undefined, site)
+    const lost = isOverruled ? [] : extraLosses(missing, site)
     if (lost[0])
       violations.push(
         `${pvc} has lost ${lost.length} writes from ${timeOf(lost[0])}, which the control on ${lost[0].node} has kept`,

@@ -1,4 +1,3 @@
-import { protectedIntervalSeconds } from '../applications/ledger.ts'
 import type { Invariant } from '../contracts.ts'
 import type { Administrator } from '../world/administrator.ts'
 
@@ -14,7 +13,7 @@ async function newEvents(admin: Administrator): Promise<string[]> {
 }
 
 /** No acknowledged write is lost beyond the loss that the manual states, and each loss is reported. */
-export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }) => {
+export const invariant: Invariant = async ({ ledgers, round, admin, log }) => {
   const affected = ledgers.filter(({ missing }) => missing.length > 0)
   const events = await newEvents(admin)
   // A restore may remove the records of losses.
@@ -26,15 +25,12 @@ export const invariant: Invariant = async ({ ledgers, round, admin, log, bound }
       new Date(acknowledgedMs).toISOString(),
     )
     const loss = `${pvc} has lost ${missing.length} writes from ${first} to ${last}`
-    const keptMs = ledger.keptUntilMs(
-      {
-        lostDisks: round.lostDisks,
-        isRewound: round.rewound.has(pvc),
-        hasFailedOver: round.hasDiverged(pvc),
-        isMirrorOutdated: round.outdatedMirrors.has(pvc),
-      },
-      bound && protectedIntervalSeconds,
-    )
+    const keptMs = ledger.keptUntilMs({
+      lostDisks: round.lostDisks,
+      isRewound: round.rewound.has(pvc),
+      hasFailedOver: round.hasDiverged(pvc),
+      isMirrorOutdated: round.outdatedMirrors.has(pvc),
+    })
     if (missing.some(({ acknowledgedMs }) => acknowledgedMs < keptMs))
       return `${loss}, which the manual promises to keep`
     const isReported = reports.some(

@@ -40,6 +40,7 @@ export const step: Step = {
       steer('skein upgrade confirm'),
       async () => isDisturbed() || (await admin.featureLevel()) === knownFeatureLevel,
       () => hasQuorum(world),
+      async () => isDisturbed() || !world.has('last-release') || (await world.bound?.isMirrored()) !== false,
       async () => {
         if (isDisturbed()) await admin.run('skein upgrade abort')
         else world.installed = release
