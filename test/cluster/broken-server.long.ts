@@ -45,16 +45,13 @@ async function untilYielded(reason: string): Promise<void> {
 test('a server whose disk fails yields, and is the standby after a repair', async () => {
   await using _customers = till.keepSelling()
   await till.untilSold(10)
-  const copiedMs = Date.now()
-  await till.untilCopied()
+  await till.untilMirrorCurrent()
   primary.disk!.shutDown()
   await untilYielded('its data disk fails with EIO')
-  const lost = await till.takeLost(standby)
-  console.log(`${lost.length} of ${till.sold.size + lost.length} orders are lost`)
-  expect(lost.filter((soldMs) => soldMs < copiedMs)).toEqual([])
+  expect(await till.takeLost(standby)).toEqual([])
   await shop.powerOff(primary)
   await shop.powerOn(primary)
-  await till.untilCopied()
+  await till.untilMirrorCurrent()
 })
 
 test('a server that can give no pod an address hands its volume over', async () => {

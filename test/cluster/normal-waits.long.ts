@@ -52,7 +52,6 @@ test(
     const complaints = await complaintsDuring(async () => {
       await till.install()
       await shop.untilPaired('cluster')
-      await till.untilCopied()
     })
     expect(complaints).toEqual([])
   },
@@ -78,7 +77,7 @@ test(
     const complaints = await complaintsDuring(async () => {
       await shop.powerOn(roles.primary)
       await till.untilSelling(roles.primary)
-      await till.untilCopied()
+      await till.untilMirrorCurrent()
     }, ofThePowerCut)
     expect(complaints).toEqual([])
   },

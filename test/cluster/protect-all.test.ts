@@ -8,6 +8,7 @@ import { writeImageArchive } from '../fixtures/images/archive.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { output } from '../lab/command.ts'
 import { claim, claimed, manifest } from '../lab/script-pod.ts'
+import { playMirrorScene } from '../lab/sites/mirror-scene.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { tellingService } from '../lab/telling-pods.ts'
 
@@ -115,6 +116,15 @@ test('protect --all replicates an application at the addresses that it had, and 
       async () => !(await kubectl('-n kube-system get services --show-labels')).includes('bound-site'),
     )
     expect(await addresses()).toEqual(before)
+  } catch (error) {
+    console.error(await shop.describe())
+    throw error
+  }
+}, 900_000)
+
+test("a pod's two volumes lose no write when an agent or a mirror process is killed, or the primary's cable is pulled", async () => {
+  try {
+    await playMirrorScene(shop, (step) => console.log(new Date().toISOString(), step))
   } catch (error) {
     console.error(await shop.describe())
     throw error

@@ -42,26 +42,21 @@ class EarlyTill extends DemoTill {
     await shop.until('the folder is reported', async () => (await warnings()).includes('retail/huge has no replica'))
     await shop.kubectl(office, 'delete', 'pod/archive', 'pvc/huge')
     await shop.untilPaired('cluster')
-    await this.untilCopied()
+    await this.untilMirrorCurrent()
     expect(await this.containers(office)).toEqual(expect.arrayContaining(containers))
   }
 }
 
-test("a cut-off shop sells again after the database's server has lost power, and lacks only orders since the last copy", async () => {
+test("a cut-off shop sells again after the database's server has lost power, and has every confirmed order", async () => {
   // The flag --site would overrule the labels that EarlyTill sets.
   shop = await Shop.open('protected', { ...demoShop, siteNames: [] })
   till = new EarlyTill(shop)
   try {
-    const { figures, missing, victim } = await playShopDemo(till, (step) => console.log(step))
+    const { figures } = await playShopDemo(till, (step) => console.log(step))
     console.log(figures)
-    await shop.until('the former primary keeps the writes that were not copied', async () => {
-      return missing === 0 || (await till.volume(victim)).diverged.some(({ node }) => node === victim.name)
-    })
-    await shop.until('head office lists the loss', async () => {
-      const { stdout } = await shop.office.skein(['health', '-o', 'json', '--data-dir', shop.office.dataDirectory])
-      const [loss] = JSON.parse(stdout).losses
-      return loss?.volume === 'retail/data-db-0' && loss.server === victim.name
-    })
+    const { stdout } = await shop.office.skein(['health', '-o', 'json', '--data-dir', shop.office.dataDirectory])
+    expect(JSON.parse(stdout).losses).toEqual([])
+    expect((await till.volume(shop.office)).diverged).toEqual([])
   } catch (error) {
     console.error(await shop.describe())
     throw error
@@ -95,9 +90,11 @@ test('the standby is ready again, except while it is cordoned', async () => {
   await office.kubectl(['uncordon', standby.name])
 }, 300_000)
 
-test('orders are copied to the returned server while the line is cut', async () => {
+test('the returned server stays a current mirror while the line is cut', async () => {
   await shop.cutLine()
-  await till.untilCopied()
+  await shop.untilState(shop.servers[0]!, 'branch')
+  await till.untilSelling(shop.servers[0]!)
+  await till.untilMirrorCurrent()
 }, 300_000)
 
 test('the cut-off shop restarts its database with kubectl, and the merge does not restart it again', async () => {

@@ -1,4 +1,4 @@
-/** A server with all roles reboots, without a drain or a setting. `scripts/bench year --mirror` does that under the real systemd. */
+/** A server with all roles reboots, without a drain or a setting. `scripts/bench year --real-hosts` does that under the real systemd. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'

@@ -9,6 +9,7 @@ import type { Server } from '../lab/server.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { demoShop } from '../lab/sites/shop-demo.ts'
 import { Till } from '../lab/sites/till.ts'
+import { storageClass } from '../storage/copied-volumes.ts'
 import { receivedMessages, serveMail } from './mail-server.ts'
 import { OutsideHost } from './outside-host.ts'
 
@@ -18,6 +19,26 @@ afterAll(async () => {
   await outside?.close()
   await shop?.close()
 }, 120_000)
+
+/** Only a class whose author has asked for it fails over to a copy. */
+class CopiedTill extends Till {
+  override async install(): Promise<void> {
+    await this.shop.create(storageClass('lossy', { mode: 'copied', every: '5s', failover: 'auto' }))
+    await this.startSelling('lossy')
+    await this.untilCopied()
+  }
+
+  async untilCopied(): Promise<void> {
+    const sinceMs = Date.now()
+    const server = this.shop.servers[0]!
+    await this.shop.until('the other server has the orders', async () => {
+      // An unchanged volume gets no new snapshot.
+      await this.query(server, 'checkpoint')
+      await Bun.sleep(2000)
+      return (await this.copiedAtMs(server)) > sinceMs
+    })
+  }
+}
 
 const health = async (server: Server, ...flags: string[]): Promise<string> =>
   (await server.skein(['health', ...flags, '--data-dir', server.dataDirectory])).stdout
@@ -47,7 +68,7 @@ test('a loss in a cut-off shop is alerted, and outlasts a restart and a replacem
   shop = await Shop.open(lab, demoShop)
   outside = await OutsideHost.open(lab, ['python3-aiosmtpd'])
   const { office } = shop
-  const till = new Till(shop)
+  const till = new CopiedTill(shop)
   await serveMail(outside)
   await shop.start()
   await office.ask('notify', 'add', 'chat', '--after', '1h', '--webhook', `http://${outside.address}:8080/hush`)

@@ -24,7 +24,7 @@ export async function playDeaths(context: SceneContext, useArbiter: () => Promis
   await shop.untilPaired('')
   const { primary } = await till.roles(shop.office)
   await till.untilSelling(victim)
-  await till.untilCopied()
+  await till.untilMirrorCurrent()
   await shop.cutLine()
   await shop.powerOff(victim)
   let [lastMs, pauseSeconds] = [performance.now(), 0]
@@ -39,15 +39,8 @@ export async function playDeaths(context: SceneContext, useArbiter: () => Promis
   return `primary dies: ${figures}; standby dies: longest pause ${pauseSeconds} s`
 }
 
-export async function playDeathsWithWitness(context: SceneContext): Promise<string> {
-  const { office, cluster } = context.shop
-  const { uplink, number } = cluster.sites[1]!
-  const command = [office.executable, 'witness', 'start', '--directory', `${office.directory}/witness`]
-  await using _witness = Bun.spawn(uplink.command(command), { stdout: 'ignore', stderr: 'ignore' })
-  return await playDeaths(context, async () => {
-    await office.ask('witness', 'set', `192.168.${number}.1`, '--site', 'shop')
-    await context.shop.untilPaired('witness')
-  })
+export function playDeathsWithWitness(context: SceneContext): Promise<string> {
+  return playDeaths(context, () => context.shop.useWitness())
 }
 
 /** With the witness at head office, the database waits for one command. */
@@ -88,8 +81,7 @@ export async function playReboots(context: SceneContext): Promise<string> {
   await till.untilSelling(standby)
   const figures = `sells ${secondsSince(bootMs)} s after both have booted`
   print(figures)
-  // This scene tests the stale server. `playSellingScene` counts the orders that a failover loses.
-  await till.untilCopied()
+  await till.untilMirrorCurrent()
   await shop.powerOff(primary)
   await till.untilSelling(standby)
   await shop.powerOff(standby)

@@ -54,21 +54,17 @@ export class LanTill extends Till {
     await this.shop.until('the till sells', () => this.sell(this.servers[0]!))
   }
 
-  /** Waits until head office and both kernels report a current mirror. */
+  /** Waits until head office and both servers report a current mirror. */
   async untilMirrored(): Promise<{ primary: RealServer; standby: RealServer }> {
     let state!: VolumeState
     const isCurrent = async (): Promise<boolean> => {
       await Bun.sleep(1000)
       const { items } = JSON.parse(await this.shop.office.kubectl(['get', 'volumes', '-o', 'json']))
       state = (items as ReplicatedVolume[]).find(({ status }) => status.mirror)!.status
-      if (state.mirror?.state !== 'current') return false
-      for (const { name, machine } of this.servers)
-        await machine.output(
-          `grep 'ro:${name === state.primary ? 'Primary' : 'Secondary'}.*UpToDate/UpToDate' /proc/drbd`,
-        )
-      return true
+      return state.mirror?.state === 'current'
     }
     await this.shop.until('the mirror is current', isCurrent)
+    await this.untilMirrorCurrent()
     const named = (name: string): RealServer => this.servers.find((server) => server.name === name)!
     return { primary: named(state.primary), standby: named(state.mirror!.peer) }
   }

@@ -16,18 +16,14 @@ export interface SellingOptions {
 export interface Sales {
   victim: Server
   confirmed: number
-  /** Confirmed orders that the database lacks. */
-  missing: number
   /** Attempts for which the till got no confirmation. */
   failed: number
-  /** The age of the survivor's copy when the power failed. */
-  copyAgeSeconds: number
   figures: string
 }
 
 export const secondsSince = (startMs: number): number => Math.round((performance.now() - startMs) / 1000)
 
-/** Needs an installed till. Leaves the line up, and both servers on. */
+/** Needs an installed till. Leaves the line up, and both servers on. Throws if one confirmed order is missing. */
 export async function playSellingScene(till: Till, { report, whileCut, afterTill }: SellingOptions): Promise<Sales> {
   const { shop } = till
   await using customers = till.keepSelling()
@@ -40,13 +36,9 @@ export async function playSellingScene(till: Till, { report, whileCut, afterTill
   const soldBeforeCut = till.sold.size
   await whileCut?.()
   await till.untilSold(40)
-  // The volume is copied at least every 10 s, and the power may fail at any point of that interval.
-  await Bun.sleep(Math.random() * 10_000)
   report(`${till.sold.size - soldBeforeCut} orders later, ${primary.name} loses power; it runs the database`)
-  const [offMs, offAtMs] = [performance.now(), Date.now()]
+  const offMs = performance.now()
   await shop.powerOff(primary)
-  const deadAtMs = Date.now()
-  const copiedAtMs = await till.copiedAtMs(standby)
   await shop.until('the till responds', async () => Boolean(await till.request(standby, '/')))
   const tillSeconds = secondsSince(offMs)
   report(
@@ -68,22 +60,20 @@ export async function playSellingScene(till: Till, { report, whileCut, afterTill
   const mergeSeconds = secondsSince(returnMs)
   report(`the line has returned, and head office saw the new pods after ${mergeSeconds} s`)
   await shop.powerOn(primary)
+  await till.untilMirrorCurrent()
   await till.untilSold(1)
-  report(`${primary.name} has power again`)
+  report(`${primary.name} has power again, and has caught up as the volume's mirror`)
 
   await customers[Symbol.asyncDispose]()
   const confirmed = till.sold.size
   const lost = await till.takeLost(standby)
-  const unexplained = lost.filter((atMs) => atMs < copiedAtMs || atMs > deadAtMs)
-  assert.deepEqual(unexplained, [], 'orders were lost that were not confirmed between the last copy and the power cut')
+  assert.equal(lost.length, 0, `orders confirmed: ${confirmed}; missing from the database: ${lost.length}`)
   return {
     victim: primary,
     confirmed,
-    missing: lost.length,
     failed: customers.failed,
-    copyAgeSeconds: (offAtMs - copiedAtMs) / 1000,
     figures:
       `till after ${tillSeconds} s, database after ${sellsSeconds} s, merged after ${mergeSeconds} s, ` +
-      `${lost.length} of ${confirmed} confirmed orders missing`,
+      `none of ${confirmed} confirmed orders missing`,
   }
 }

@@ -1,5 +1,4 @@
 /** The scene of scripts/quickstart, which test/cluster/protected-shop.test.ts also plays. */
-import assert from 'node:assert/strict'
 import { link, rm } from 'node:fs/promises'
 import type { Server } from '../server.ts'
 import type { DemoTill } from './demo-till.ts'
@@ -11,10 +10,10 @@ import { tillImages } from './till.ts'
 export const demoShop: Partial<SiteClusterOptions> = { ...smallShop, images: tillImages }
 
 const settings = `skein node voters 1: only head office votes in the cluster's Raft group
-namespace retail is protected in the shop, so its volume gets a replica and fails over
-spec.tieBreaker: router, so the shop's router is the third vote for its two servers
+namespace retail is protected in the shop, so its volume is mirrored to the second server and fails over
+skein witness set: a small machine on the shop's network is the third vote for its two servers
 the till keeps one connection to the database and sets no timeout; it runs on the other server
-the image is already on every server, and the volume's first copy is complete`
+the image is already on every server, and the volume's mirror is current`
 
 async function joinFromPackedExecutable(shop: Shop, report: Report): Promise<void> {
   const { office, cluster } = shop
@@ -35,16 +34,9 @@ async function joinFromPackedExecutable(shop: Shop, report: Report): Promise<voi
   report(`the cluster is up, and kubectl works through each server; through ${second.name}:`, table)
 }
 
-function explain({ victim, missing, failed, copyAgeSeconds }: Sales): string {
-  const age = `${copyAgeSeconds.toFixed(1)} s`
+function explain({ failed }: Sales): string {
   return [
-    `Why: this volume is copied to the other server every 3 to 10 s. The last copy was ${age} old at the power cut,`,
-    missing > 0
-      ? `and the missing orders were confirmed in that time. They are only on ${victim.name}, which keeps them as a diverged version\n` +
-        'of the volume and shows a warning. docs/tasks/replicated-volumes.md explains how to recover them.'
-      : 'and by luck it had every order. Orders that are confirmed after the last copy are missing after a failover.',
-    'What keeps them in a failover: the StorageClass "mirrored", which writes to both servers before it confirms.',
-    'It needs DRBD on two separate machines; see docs/tasks/replicated-volumes.md.',
+    'Why: the volume confirms a commit only when the disks of both servers have it.',
     `Another ${failed} attempts to sell got an error and no confirmation.`,
   ].join('\n')
 }
@@ -55,10 +47,9 @@ export async function playShopDemo(till: DemoTill, report: Report): Promise<Sale
   await joinFromPackedExecutable(shop, report)
   await shop.createNamespace()
   await till.install()
-  await shop.useRouter()
-  assert.equal((await till.volume(shop.office)).mode, 'copied')
+  await shop.useWitness()
   report('a till and PostgreSQL are installed, with this setup:', settings)
   const sales = await playSellingScene(till, { report })
-  report(`orders confirmed: ${sales.confirmed}; missing from the database: ${sales.missing}`, explain(sales))
+  report(`orders confirmed: ${sales.confirmed}; missing from the database: 0`, explain(sales))
   return sales
 }

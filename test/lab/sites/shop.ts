@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { dataDirectoryAt } from '../../../agent/framework/data-directory.ts'
 import type { Deployment } from '../../../api/schema/generated/types/apps-v1.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
@@ -52,6 +53,7 @@ export class Shop {
   /** The default limit of each wait. */
   patienceMs = 120_000
   readonly #byAddress: Server[]
+  #witness: Bun.Subprocess | undefined
 
   private constructor(readonly cluster: SiteCluster) {
     this.#byAddress = [...this.servers]
@@ -117,6 +119,23 @@ export class Shop {
   async useRouter(): Promise<void> {
     await this.office.kubectl(['patch', 'site', 'shop', '--type=merge', '-p', '{"spec":{"tieBreaker":"router"}}'])
     await this.untilPaired('router')
+  }
+
+  /** Starts a witness on a machine of its own in the shop, and makes it the third vote. Needs a bound namespace. */
+  async useWitness(): Promise<void> {
+    const { cluster, office } = this
+    const { uplink, number } = cluster.siteOf(this.servers[0]!)
+    const host = await (await cluster.lab.segment()).networkHost('witness', uplink, number, 9)
+    const command = [office.executable, 'witness', 'start', '--directory', join(office.directory, 'witness')]
+    // It outlives the demo's script, as the agents do.
+    this.#witness = Bun.spawn(['setsid', ...host.command(command)], {
+      env: process.env,
+      stdio: ['ignore', 'ignore', 'ignore'],
+    })
+    this.#witness.unref()
+    const set = ['witness', 'set', `192.168.${number}.9`, '--site', 'shop']
+    await this.until('the witness is set', () => office.ask(...set).then(() => true))
+    await this.untilPaired('witness')
   }
 
   /** Waits until both servers vote in the site log, with this kind of arbiter. */
@@ -197,7 +216,9 @@ export class Shop {
     return (await Promise.all(parts)).join('\n')
   }
 
-  close(): Promise<void> {
-    return this.cluster.close()
+  async close(): Promise<void> {
+    this.#witness?.kill('SIGKILL')
+    await this.#witness?.exited
+    await this.cluster.close()
   }
 }

@@ -63,7 +63,7 @@ const object = (apiVersion: string, kind: string, name: string, spec: object) =>
 })
 export const besideDatabase = { labelSelector: { matchLabels: { app: 'db' } }, topologyKey: 'kubernetes.io/hostname' }
 
-const databaseObjects = [
+const databaseObjects = (storageClassName: string | undefined): object[] => [
   object('v1', 'Service', 'db', { selector: { app: 'db' }, ports: [{ port: 5432 }] }),
   object('apps/v1', 'StatefulSet', 'db', {
     selector: { matchLabels: { app: 'db' } },
@@ -71,7 +71,7 @@ const databaseObjects = [
     volumeClaimTemplates: [
       {
         metadata: { name: 'data' },
-        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '256Mi' } } },
+        spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '256Mi' } } },
       },
     ],
   }),
@@ -92,8 +92,11 @@ export const tickingCronJob = object('batch/v1', 'CronJob', 'report', {
   },
 })
 
+export const hasCurrentMirror = ({ copies }: VolumeSummary): boolean =>
+  copies.some(({ role, state }) => role === 'mirror' && state === 'current')
+
 export class Till {
-  /** When each order was acknowledged, by `Date.now()`, which is also the clock of the volume's copies. */
+  /** When each order was acknowledged, by `Date.now()`. */
   readonly sold = new Map<number, number>()
   /** The till starts beside the database, so that one power failure takes both. */
   protected readonly template: object = podTemplate('till', till, {}, { affinity: { podAffinity } })
@@ -101,16 +104,17 @@ export class Till {
 
   constructor(readonly shop: Shop) {}
 
-  /** Binds the namespace, and waits until the till sells and the volume has a replica. */
+  /** Binds the namespace, and waits until the till sells and the volume has a mirror. */
   async install(): Promise<void> {
     await this.startSelling()
-    await this.shop.until('the volume has a replica', async () => (await this.copiedAtMs(this.shop.servers[0]!)) > 0)
+    await this.untilMirrorCurrent()
+    await this.untilSelling(this.shop.servers[0]!)
   }
 
-  protected async startSelling(): Promise<void> {
+  protected async startSelling(storageClassName?: string): Promise<void> {
     const { shop } = this
     await shop.office.kubectl(['label', 'namespace', 'retail', 'skein.local/site=shop'])
-    await shop.create(...databaseObjects)
+    await shop.create(...databaseObjects(storageClassName))
     await shop.until('the database runs', async () => Boolean(await this.roles(shop.office)))
     await shop.create(...tillObjects(this.template))
     await this.untilSelling(shop.servers[0]!)
@@ -128,15 +132,13 @@ export class Till {
     return Date.parse(takenAt)
   }
 
-  async untilCopied(): Promise<void> {
-    const sinceMs = Date.now()
-    const server = this.shop.servers[0]!
-    await this.shop.until('the other server has the orders', async () => {
-      // An unchanged volume gets no new snapshot.
-      await this.query(server, 'checkpoint')
-      await Bun.sleep(2000)
-      return (await this.copiedAtMs(server)) > sinceMs
-    })
+  /** Asks the shop's servers, so it also works while the line is cut. */
+  async untilMirrorCurrent(): Promise<void> {
+    for (const server of this.shop.servers) {
+      await this.shop.until(`${server.name} knows a current mirror`, async () =>
+        hasCurrentMirror(await this.volume(server)),
+      )
+    }
   }
 
   /** Throws unless the database's pod is ready, as this server sees it. */

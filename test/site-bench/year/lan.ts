@@ -34,6 +34,7 @@ export interface Placement {
 
 export class Lan implements AsyncDisposable {
   readonly clients: Clients
+  needsMirror = true
   /** The servers whose agent is restarted when it exits. */
   readonly #supervised = new Set<Server>()
 
@@ -46,21 +47,20 @@ export class Lan implements AsyncDisposable {
     this.clients = new Clients(join(shared, 'records'))
   }
 
-  /** A mirror needs real hosts. */
-  static async open(name: string, executable: string, signal: AbortSignal, hasMirror = false): Promise<Lan> {
+  static async open(name: string, executable: string, signal: AbortSignal, hasRealHosts = false): Promise<Lan> {
     const options = { nodes: 3, perSite: 3, siteNames: ['lan'], images: ['python', 'postgres'], executable, signal }
     const shared = await mkdtemp(join(tmpdir(), 'skein-year-'))
-    const realHosts = hasMirror ? Array(3).fill({ shares: [shared] }) : undefined
+    const realHosts = hasRealHosts ? Array(3).fill({ shares: [shared] }) : undefined
     const cluster = await SiteCluster.open(name, { ...options, realHosts, flags: ['--eviction-hard', 'none'] })
     return new Lan(cluster, executable, shared)
   }
 
-  get hasMirror(): boolean {
+  get hasRealHosts(): boolean {
     return this.servers[0] instanceof RealServer
   }
 
   #groups(groups: typeof podGroups): typeof podGroups {
-    return this.hasMirror ? groups.map(fewer) : groups
+    return this.hasRealHosts ? groups.map(fewer) : groups
   }
 
   #clientCount(serversOn: number): number {
@@ -85,7 +85,7 @@ export class Lan implements AsyncDisposable {
     const { cluster, clients } = this
     const first = this.servers[0]!
     const withImages = (text: string): string =>
-      this.hasMirror ? text.replaceAll(/skein\.local\/(?=python:|postgres:)/g, 'registry.test/') : text
+      this.hasRealHosts ? text.replaceAll(/skein\.local\/(?=python:|postgres:)/g, 'registry.test/') : text
     const apply = (namespace: string, objects: object[]): Promise<string> =>
       first.kubectl(['-n', namespace, 'create', '--validate=false', '-f', '-'], {
         stdin: withImages(manifest(...objects)),
@@ -129,7 +129,7 @@ export class Lan implements AsyncDisposable {
     return JSON.parse(await server.kubectl(['get', '--raw', '/api/v1/pods?labelSelector=app&resourceVersion=0'])).items
   }
 
-  /** Every server is ready and has its pods, and the database's volume has a recent copy. */
+  /** Every server is ready and has its pods, and the database's volume has a current replica. */
   async untilWhole(): Promise<void> {
     const first = this.servers[0]!
     await this.until('all servers are ready', async () =>
@@ -139,11 +139,12 @@ export class Lan implements AsyncDisposable {
       const pods = await this.pods(first)
       return pods.length === 7 && pods.every(isServing)
     })
-    await this.until('the volume has a recent copy', async () => {
+    await this.until('the volume has a current replica', async () => {
       const { state, mode, copies }: VolumeSummary = JSON.parse(
         await first.ask('volumes', 'describe', 'shop/data-db-0', '-o', 'json'),
       )
-      if (this.hasMirror && mode !== 'mirrored') throw new Error(`the volume is ${mode}`)
+      // The last release has mirrors only on real hosts.
+      if (this.needsMirror && mode !== 'mirrored') throw new Error(`the volume is ${mode}`)
       // A former primary's diverged version makes the volume `degraded`.
       return ['ready', 'degraded'].includes(state) && copies.some((copy) => copy.state === 'current')
     })

@@ -5,7 +5,7 @@
  *   --executable FILE  measure this executable instead of dist/skein
  *   --before FILE      the executable to compare with. Default: the last release
  *   --only SIDE        run only `this` or `before`. By default, both run at the same time.
- *   --mirror           real hosts, a mirrored database, fewer clients, and reboots without a drain. Runs only this side.
+ *   --real-hosts       real hosts, fewer clients, and reboots without a drain. Runs only this side.
  *   --events LIST      in this order, some of rollout,upgrade,crash,link,reboots,cable,power,blackout,replacement
  *   --out DIRECTORY    save each side's plays there, and the agents' logs
  *   --load             run nothing, and print the tables of the plays in --out
@@ -27,7 +27,7 @@ const { values } = parseArgs({
     executable: { type: 'string', default: builtExecutable },
     before: { type: 'string' },
     only: { type: 'string' },
-    mirror: { type: 'boolean' },
+    'real-hosts': { type: 'boolean' },
     events: { type: 'string' },
     out: { type: 'string' },
     load: { type: 'boolean' },
@@ -38,7 +38,7 @@ const allNames = yearEvents.map(({ name }) => name)
 const names = values.events?.split(',') ?? allNames
 if (names.some((name) => !allNames.includes(name))) throw new Error(`--events must list some of ${allNames}`)
 const sideNames = (['this', 'before'] as const).filter(
-  (name) => name === (values.only ?? (values.mirror ? 'this' : name)),
+  (name) => name === (values.only ?? (values['real-hosts'] ? 'this' : name)),
 )
 if (sideNames.length === 0) throw new Error('--only must be this or before')
 if (values.load && values.out === undefined) throw new Error('--load needs --out')
@@ -61,7 +61,8 @@ async function measure(side: string, executable: string): Promise<Side> {
     console.log(`${side}, ${Math.round((Date.now() - startMs) / 1000)} s, load ${loadavg()[0]!.toFixed(1)}: ${line}`)
   const events: PlayedEvent[] = []
   let availability: Side['availability']
-  await using lan = await Lan.open(`year-${side}`, executable, interruption.signal, values.mirror)
+  await using lan = await Lan.open(`year-${side}`, executable, interruption.signal, values['real-hosts'])
+  lan.needsMirror = side === 'this'
   try {
     await lan.install()
     say('all clients are connected')

@@ -1,0 +1,100 @@
+/** A pod with two protected volumes loses no acknowledged write, whichever process or cable fails. */
+import assert from 'node:assert/strict'
+import type { ReplicatedVolume } from '../../../api/object/volume-kind.ts'
+import { killMirror, mirrorPid } from '../faults/server.ts'
+import { manifest } from '../script-pod.ts'
+import type { Server } from '../server.ts'
+import { isServing, type Shop } from './shop.ts'
+import { hasCurrentMirror } from './till.ts'
+import { WriterClient, writerNodePort, writerObjects, writerPort, writerPvcs } from './two-volume-writer.ts'
+
+interface Cast {
+  primary: Server
+  standby: Server
+  /** The server without a replica, through which the client writes. */
+  bystander: Server
+  podAddress: string
+  /** Changes when the container is replaced, or when a standby is recorded as outdated. */
+  history: string
+}
+
+/** Waits until the pod runs, and both volumes have a current mirror on the same standby. */
+async function untilMirrored(shop: Shop, server: Server): Promise<Cast> {
+  const { servers } = shop.cluster
+  let cast!: Cast
+  await shop.until('both volumes have a current mirror', async () => {
+    const summaries = []
+    for (const pvc of writerPvcs)
+      summaries.push(JSON.parse(await server.ask('volumes', 'describe', `retail/${pvc}`, '-o', 'json')))
+    if (!summaries.every(hasCurrentMirror)) return false
+    const volumes = JSON.parse(
+      await server.kubectl(['get', 'volumes', ...summaries.map(({ name }) => name), '-o', 'json']),
+    )
+    const [left, right] = (volumes.items as ReplicatedVolume[]).map(({ status }) => status.mirror!)
+    assert.equal(left!.peer, right!.peer)
+    const [pod] = JSON.parse(await server.kubectl(['-n', 'retail', 'get', 'pods', '-o', 'json'])).items
+    const named = (name: string): Server => servers.find((one) => one.name === name)!
+    const [primary, standby] = [named(pod.spec.nodeName), named(left!.peer)]
+    cast = {
+      primary,
+      standby,
+      bystander: servers.find((one) => one !== primary && one !== standby)!,
+      podAddress: pod.status.podIP,
+      history: `${pod.status.containerStatuses[0].containerID} ${left!.fencings} ${right!.fencings}`,
+    }
+    return isServing(pod) && primary !== standby
+  })
+  return cast
+}
+
+async function restartAgents(
+  shop: Shop,
+  client: WriterClient,
+  { primary, standby, bystander, history }: Cast,
+): Promise<void> {
+  const { failures } = client
+  for (const server of [standby, primary]) {
+    const pid = await mirrorPid(server)
+    await server.end('SIGKILL')
+    await client.untilWritten(3)
+    await server.start()
+    await server.ready()
+    await client.untilWritten(3)
+    assert.equal(await mirrorPid(server), pid, `the mirror process of ${server.name} was replaced`)
+  }
+  assert.equal(client.failures, failures, 'a write failed while an agent restarted')
+  assert.equal((await untilMirrored(shop, bystander)).history, history)
+}
+
+/** Needs three started servers on one network that protect new namespaces. Leaves the cable of one server pulled. */
+export async function playMirrorScene(shop: Shop, report: (step: string) => void): Promise<void> {
+  const { cluster, office } = shop
+  for (const server of cluster.servers) await server.writeKubeconfig()
+  await office.kubectl(['create', 'namespace', 'retail'])
+  await office.kubectl(['-n', 'retail', 'create', '--validate=false', '-f', '-'], { stdin: manifest(...writerObjects) })
+  let cast = await untilMirrored(shop, office)
+  const { bystander } = cast
+  await using client = new WriterClient(cluster.sites[0]!.uplink, `${shop.addressOf(bystander)}:${writerNodePort}`)
+  await client.untilWritten(3)
+
+  report('each agent is killed')
+  await restartAgents(shop, client, cast)
+
+  for (const role of ['standby', 'primary'] as const) {
+    report(`the mirror process of the ${role} is killed`)
+    assert(await killMirror(cast[role]))
+    await client.untilWritten(3)
+    cast = await untilMirrored(shop, bystander)
+    assert.deepEqual(await client.missing(client.acknowledgedSince(0)), [])
+  }
+
+  report("the primary's cable is pulled")
+  await using local = new WriterClient(cast.primary.host, `${cast.podAddress}:${writerPort}`)
+  await local.untilWritten(1)
+  await cluster.unplug(cast.primary)
+  const cutMs = performance.now()
+  await client.untilWritten(3)
+  report('the pod has failed over')
+  assert.deepEqual(local.acknowledgedSince(cutMs), [], 'the cut-off primary acknowledged writes')
+  assert.deepEqual(await client.missing([client, local].flatMap((one) => one.acknowledgedSince(0))), [])
+}
