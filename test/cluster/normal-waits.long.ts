@@ -12,7 +12,7 @@ import { Till } from '../lab/sites/till.ts'
 const timeoutMs = 600_000
 /** The lab has one public server and no name server. */
 const ofTheLab = ['discovery-single-point', 'outside-dns']
-const ofThePowerCut = ['node-silent', 'NodeDead', 'NodeNotReady', 'FailedOver', 'VolumeDiverged', 'volume-diverged']
+const ofThePowerCut = ['node-silent', 'NodeDead', 'NodeNotReady', 'FailedOver']
 /** Kubernetes' kubelet also reports this, because the first probe runs before PostgreSQL listens. */
 const ofAStartingDatabase = /^Readiness probe failed: dial tcp \S+:5432: connect:/
 

@@ -1,10 +1,9 @@
-/** Six servers on one network, in three zones. They share this machine's kernel, so copies stand in for mirrors. */
+/** Six servers on one network, in three zones. */
 import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
 import { join } from 'node:path'
 import type { ClusterHealth } from '../../agent/feature/operations/cluster-health/shared/health.ts'
 import { zoneLabel } from '../../api/object/site.ts'
-import type { ReplicatedVolume } from '../../api/object/volume-kind.ts'
 import { postgresChart } from '../fixtures/postgres-chart.ts'
 import type { Server } from '../lab/server.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
@@ -28,40 +27,21 @@ async function zoneRisks(server: Server): Promise<string[]> {
   )
 }
 
-/** The primary and its copy, once the copy has everything that was committed before this call. */
-async function untilCopied(server: Server, what: string, timeoutMs?: number): Promise<string[]> {
-  const sinceMs = Date.now()
+/** Returns the primary and its standby, once the mirror is current in another zone. */
+async function untilMirrored(server: Server, what: string, timeoutMs?: number): Promise<string[]> {
   let holders: string[] = []
-  const isCopied = async (): Promise<boolean> => {
+  const isMirrored = async (): Promise<boolean> => {
     await Bun.sleep(3000)
-    // An unchanged volume gets no new copy.
-    await till.sell(server)
     const { primary, copies } = await till.volume(server)
-    const copy = copies.find(({ role, takenAt = '' }) => role === 'copy' && Date.parse(takenAt) > sinceMs)
-    holders = [primary!, copy!.node]
-    return zoneOf(primary!) !== zoneOf(copy!.node)
+    const mirror = copies.find(({ role, state }) => role === 'mirror' && state === 'current')
+    holders = [primary!, mirror!.node]
+    return zoneOf(primary!) !== zoneOf(mirror!.node)
   }
-  await until(what, isCopied, timeoutMs)
+  await until(what, isMirrored, timeoutMs)
   return holders
 }
 
-/** A copy lacks the last commits. Each acknowledged commit that is gone must be in the period that Skein reports as lost. */
-async function expectLossReported(server: Server, copiedBeforeMs: number): Promise<void> {
-  const acknowledged = till.sold.size
-  const lostAtMs = await till.takeLost(server)
-  const { items } = JSON.parse(await server.kubectl(['get', 'volumes', '-o', 'json'])) as { items: ReplicatedVolume[] }
-  const reports = items.flatMap(({ status }) => status.lostWrites ?? [])
-  console.log(
-    `${lostAtMs.length} of ${acknowledged} acknowledged commits were lost; Skein reports ${JSON.stringify(reports)}`,
-  )
-  expect(reports).toHaveLength(1)
-  const { since, until, seconds } = reports[0]!
-  const isReported = (atMs: number) => atMs >= Math.max(copiedBeforeMs, Date.parse(since!)) && atMs <= Date.parse(until)
-  expect(lostAtMs.filter((atMs) => !isReported(atMs))).toEqual([])
-  expect(Math.max(...lostAtMs) - Math.min(...lostAtMs)).toBeLessThanOrEqual(seconds! * 1000)
-}
-
-test('a zone loses power: writes resume, the database loses only what Skein reports, and gets a second replica again', async () => {
+test('a zone loses power: writes resume, the database loses nothing, and gets a second replica again', async () => {
   shop = await Shop.open('zones', { nodes: 6, perSite: 6, siteNames: [], images: tillImages })
   till = new LanTill(shop)
   const { cluster, office: first, servers } = shop
@@ -82,8 +62,7 @@ test('a zone loses power: writes resume, the database loses only what Skein repo
     expect(await first.skein(['helm', 'install', 'db', chart, ...flags])).toMatchObject({ exitCode: 0 })
     await until('the database accepts commits', () => till.sell(first))
     for (let order = 0; order < 100; order++) await till.sell(first)
-    const copiedBeforeMs = Date.now()
-    const [primary] = await untilCopied(first, 'the copy is in another zone')
+    const [primary] = await untilMirrored(first, 'the mirror is in another zone')
     expect(await zoneRisks(first)).toEqual([])
 
     const lost = servers.filter(({ name }) => zoneOf(name) === zoneOf(primary!))
@@ -96,9 +75,9 @@ test('a zone loses power: writes resume, the database loses only what Skein repo
     }
     await until('API writes resume', () => survivor.kubectl(['create', 'namespace', 'later']).then(Boolean))
     await until('the database accepts commits again', () => till.sell(survivor))
-    await expectLossReported(survivor, copiedBeforeMs)
+    expect(await till.takeLost(survivor)).toEqual([])
 
-    const holders = await untilCopied(survivor, 'the volume has a second replica again', 900_000)
+    const holders = await untilMirrored(survivor, 'the volume has a second replica again', 900_000)
     expect(holders.map(zoneOf)).not.toContain(zoneOf(primary!))
     await until('health names the zone that now has two voters', async () =>
       (await zoneRisks(survivor)).some(

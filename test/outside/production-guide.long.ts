@@ -95,7 +95,7 @@ const results: Record<string, () => Promise<void>> = {
     await acceptRisk()
   },
   async 8() {
-    // Both servers have DRBD, so the last write is there.
+    // The volume is mirrored, so the last write is there.
     expect(lastOutput).toContain('survived')
     const { server, earlierAlerts } = powerCut
     await untilHealth(world, `${server} is down`, ({ incidents }) =>

@@ -26,7 +26,7 @@ const procFile = (pid: string, name: string): string => orEmpty(() => readFileSy
 const networkOf = (pid: string): string => orEmpty(() => readlinkSync(`/proc/${pid}/ns/net`))
 
 /**
- * The processes in the server's network namespace, by pid: the agent, its guard, containerd, the shims and HAProxy. Pods have their own.
+ * The processes in the server's network namespace, by pid: the agent, its guard and mirror process, containerd, the shims and HAProxy. Pods have their own.
  * PSS would divide the executable's pages among the lab's servers, so each mapped part of a file counts once for each server.
  */
 export function processCosts(server: Server): Map<string, ProcessCost> {
@@ -45,8 +45,8 @@ export function processCosts(server: Server): Map<string, ProcessCost> {
       memoryKib += Number(anonymous) + addedKib
     }
     costs.set(pid, {
-      // The guard is started as /proc/PID/exe.
-      name: pid === String(server.pid) ? 'agent' : name === 'exe' ? 'guard' : name,
+      // The guard and the mirror process are started as /proc/PID/exe.
+      name: pid === String(server.pid) ? 'agent' : name === 'exe' ? procFile(pid, 'cmdline').split('\0')[0]! : name,
       cpuSeconds: ticks.reduce((sum, count) => sum + count) / clockTicksPerSecond,
       memoryBytes: memoryKib * 1024,
     })

@@ -1,11 +1,11 @@
 /**
  * `scripts/bench shop`: memory, CPU, disk writes and uplink traffic of Skein on the two servers of a shop that runs shop.yaml.
  *
- *   --scenes LIST      default: folder,every-10s,default
+ *   --scenes LIST      default: folder,copy,mirror
  *                        folder      the database is on `local-path`
- *                        every-10s   on a protected volume that is copied every 10 s
- *                        default     on a protected volume at its default pace
- *                        mirror      on a mirror. Runs on real hosts, without memory and CPU.
+ *                        copy        on a volume that is copied every 10 s
+ *                        mirror      on a protected volume, which is a mirror
+ *   --real-hosts       runs on real hosts, without memory and CPU
  *   --runs 1           new clusters for each executable; the medians are printed
  *   --seconds 120      length of a measurement
  *   --settle 60        seconds of work before it
@@ -22,10 +22,11 @@ import { type Costs, type Scene, scenes, WorkingShop } from './working-shop.ts'
 
 const { values } = parseArgs({
   options: {
-    scenes: { type: 'string', default: 'folder,every-10s,default' },
+    scenes: { type: 'string', default: 'folder,copy,mirror' },
     runs: { type: 'string', default: '1' },
     seconds: { type: 'string', default: '120' },
     settle: { type: 'string', default: '60' },
+    'real-hosts': { type: 'boolean', default: false },
     detail: { type: 'boolean' },
     before: { type: 'string' },
     executable: { type: 'string' },
@@ -55,17 +56,15 @@ class Build {
   ) {}
 
   async run(): Promise<void> {
-    for (const [kind, group] of Object.entries(Object.groupBy(chosen, (one) => (one === 'mirror' ? 'real' : 'lab')))) {
-      const working = await WorkingShop.start(this.executable, kind === 'real', signal)
-      try {
-        for (const scene of group) {
-          await working.enter(scene)
-          await sleep(settleSeconds * 1000, undefined, { signal })
-          this.#add(scene, await working.measure(seconds))
-        }
-      } finally {
-        await working.shop.close()
+    const working = await WorkingShop.start(this.executable, values['real-hosts'], signal)
+    try {
+      for (const scene of chosen) {
+        await working.enter(scene)
+        await sleep(settleSeconds * 1000, undefined, { signal })
+        this.#add(scene, await working.measure(seconds))
       }
+    } finally {
+      await working.shop.close()
     }
   }
 

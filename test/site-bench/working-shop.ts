@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Server } from '../lab/server.ts'
 import { isServing, Shop, smallShop } from '../lab/sites/shop.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
-import { newestVersionsOn, volumesOf } from '../storage/copied-volumes.ts'
+import { newestVersionsOn, storageClass, volumesOf } from '../storage/copied-volumes.ts'
 import { type ProcessCost, processCosts, stopDiskInitialization, writtenBytes } from './server-cost.ts'
 
 /** In the order in which one cluster can run them. The folder comes first, because a replicated volume leaves code loaded. */
-export const scenes = ['folder', 'every-10s', 'default', 'mirror'] as const
+export const scenes = ['folder', 'copy', 'mirror'] as const
 export type Scene = (typeof scenes)[number]
 
 export interface Costs {
@@ -17,12 +17,13 @@ export interface Costs {
   details: Record<string, number>
 }
 
+const classes: Record<Scene, string> = { folder: 'local-path', copy: 'every-10s', mirror: 'skein-protected' }
 const podCount = 10
 const secondsPerDay = 86_400
 
 /** Head office, and two servers behind a router that run shop.yaml. */
 export class WorkingShop {
-  #storageClass: string | undefined
+  #className: string | undefined
   /** The primary comes first. */
   readonly #servers: Server[]
 
@@ -41,7 +42,7 @@ export class WorkingShop {
       await shop.cluster.start()
       for (const server of shop.servers) await stopDiskInitialization(server)
       const metadata = { name: 'retail', labels: { 'skein.local/site': 'shop' } }
-      await shop.create({ apiVersion: 'v1', kind: 'Namespace', metadata })
+      await shop.create({ apiVersion: 'v1', kind: 'Namespace', metadata }, storageClass('every-10s', { every: '10s' }))
       return new WorkingShop(shop, hasRealHosts)
     } catch (error) {
       await shop.close()
@@ -52,16 +53,12 @@ export class WorkingShop {
   /** Returns when the pods are ready and the volume has its copy or mirror. */
   async enter(scene: Scene): Promise<void> {
     const { shop } = this
-    await this.#deploy(scene === 'folder' ? 'local-path' : 'skein-protected')
+    await this.#deploy(classes[scene])
     if (scene === 'folder') return
-    const [volume] = await volumesOf(shop.office)
-    // A volume with a rate gets no early copies. This rate is never reached.
-    const patch = JSON.stringify({ spec: { policy: { rateBytesPerSecond: scene === 'every-10s' ? 1e9 : null } } })
-    await shop.office.kubectl(['patch', 'volumes.skein.local', volume!.metadata!.name!, '--type=merge', '-p', patch])
-    await shop.until(`the volume has its ${scene === 'mirror' ? 'mirror' : 'copy'}`, async () => {
+    await shop.until(`the volume has its ${scene}`, async () => {
       await Bun.sleep(1000)
-      const { spec, status } = (await volumesOf(shop.office))[0]!
-      return scene === 'mirror' ? status.mirror?.state === 'current' : spec.mode === 'copied' && this.#sequence() > 0
+      if (scene === 'copy') return this.#sequence() > 0
+      return (await volumesOf(shop.office)).some(({ status }) => status.mirror?.state === 'current')
     })
   }
 
@@ -101,31 +98,31 @@ export class WorkingShop {
     return { figures, details }
   }
 
-  async #deploy(storageClass: string): Promise<void> {
+  async #deploy(className: string): Promise<void> {
     const { shop } = this
-    if (storageClass === this.#storageClass) return
-    if (this.#storageClass) await shop.kubectl(shop.office, 'delete', 'statefulset', 'db', '--cascade=foreground')
-    await this.#apply(storageClass)
+    if (className === this.#className) return
+    if (this.#className) await shop.kubectl(shop.office, 'delete', 'statefulset', 'db', '--cascade=foreground')
+    await this.#apply(className)
     await shop.until('all pods are ready on the primary', async () => {
       await Bun.sleep(1000)
       // The database only prefers a server, because it must be able to fail over. The other pods follow it.
       const database = (await shop.pods(shop.office)).find(({ metadata }) => metadata!.name === 'db-0')
       if (database?.spec?.nodeName === this.#servers[1]!.name) {
         this.#servers.reverse()
-        await this.#apply(storageClass)
+        await this.#apply(className)
       }
       await this.#assertRunning()
       return true
     })
   }
 
-  async #apply(storageClass: string): Promise<void> {
+  async #apply(className: string): Promise<void> {
     const stdin = (await Bun.file(join(import.meta.dir, 'shop.yaml')).text())
       .replaceAll('PRIMARY', this.#servers[0]!.name)
       .replaceAll('IMAGE', `${this.hasRealHosts ? 'registry.test' : 'skein.local'}/busybox:1`)
-      .replaceAll('CLASS', storageClass)
+      .replaceAll('CLASS', className)
     await this.shop.office.kubectl(['-n', 'retail', 'apply', '--validate=false', '-f', '-'], { stdin })
-    this.#storageClass = storageClass
+    this.#className = className
   }
 
   async #assertRunning(): Promise<void> {

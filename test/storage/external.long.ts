@@ -1,6 +1,6 @@
 /**
  * Kubernetes' external storage tests: scripts/test --long storage/external [PATTERN]. SKEIN_CLASS names the StorageClass, by
- * default `copied`. `mirrored` needs a kernel with DRBD.
+ * default `copied`.
  */
 import { afterAll, beforeAll, expect, test } from 'bun:test'
 import { join } from 'node:path'

@@ -2,7 +2,7 @@
 
 export const copyIntervalSeconds = 5
 /** A current copy lacks the writes since the primary's last check, which may be late on a busy machine. */
-const copyLagMs = 3 * copyIntervalSeconds * 1000
+export const copyLagMs = (intervalSeconds: number): number => 3 * intervalSeconds * 1000
 
 export interface Write {
   id: string
@@ -74,7 +74,9 @@ export class Ledger {
     // A protected volume never fails over to a copy.
     if ((this.isProtected || !hasFailedOver) && ![primary, ...this.servedBy].some((node) => lostDisks.has(node)))
       return Number.POSITIVE_INFINITY
-    return [primary, ...copies].every((node) => lostDisks.has(node)) ? this.backedUpMs : this.copiedMs - copyLagMs
+    return [primary, ...copies].every((node) => lostDisks.has(node))
+      ? this.backedUpMs
+      : this.copiedMs - copyLagMs(copyIntervalSeconds)
   }
 
   /** A write that its container accepted after a successor had acknowledged one. */

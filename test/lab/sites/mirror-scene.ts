@@ -80,6 +80,12 @@ export async function playMirrorScene(shop: Shop, report: (step: string) => void
   report('each agent is killed')
   await restartAgents(shop, client, cast)
 
+  report('a PVC grows')
+  const kubectl = (line: string): Promise<string> => bystander.kubectl(['-n', 'retail', ...line.split(' ')])
+  await kubectl('patch pvc left -p {"spec":{"resources":{"requests":{"storage":"96Mi"}}}}')
+  await kubectl('wait pvc/left --for=jsonpath={.status.capacity.storage}=96Mi --timeout=120s')
+  await kubectl('exec writer-0 -- dd if=/dev/urandom of=/left/large bs=1M count=48 conv=fsync')
+
   for (const role of ['standby', 'primary'] as const) {
     report(`the mirror process of the ${role} is killed`)
     assert(await killMirror(cast[role]))

@@ -73,7 +73,7 @@ export async function measureRealRoom(nodes: number, executable: string, signal:
     await first.kubectl(['-n', 'shop', 'create', '--validate=false', '-f', '-'], {
       stdin: manifest(...objects(shared)),
     })
-    await cluster.until('the database has a copy', async () => {
+    await cluster.until('the database has a replica', async () => {
       const volume: VolumeSummary = JSON.parse(await first.ask('volumes', 'describe', 'shop/data-db-0', '-o', 'json'))
       return starts().length > 0 && volume.copies.some(({ state }) => state === 'current')
     })

@@ -3,7 +3,7 @@ import type { SiteReport } from '../../../agent/feature/sites/sites/check/findin
 import type { Prediction } from '../../../agent/feature/sites/sites/check/prediction.ts'
 import type { VolumeMode } from '../../../api/object/volume-kind.ts'
 import { pullCables, type Repair, type SwitchPort } from '../../lab/faults/lan.ts'
-import { guardDirectoryOf, removeModule, shellOn } from '../../lab/faults/server.ts'
+import { guardDirectoryOf, shellOn } from '../../lab/faults/server.ts'
 import { RealServer } from '../../lab/real-server.ts'
 import type { Server } from '../../lab/server.ts'
 import { LanTill } from '../../lab/sites/lan-till.ts'
@@ -14,15 +14,15 @@ import { Customers } from './customers.ts'
 import type { Outcome } from './outcome.ts'
 
 export interface Setup {
-  /** The mode that a default PVC must get. Real hosts get `copied` because they lack DRBD. */
+  /** The mode that a default PVC must get. Only the last release gives it a copy. */
   mode: VolumeMode
   hasRealHosts: boolean
 }
 
 export const setups = {
   copied: { mode: 'copied', hasRealHosts: false },
-  'copied-hosts': { mode: 'copied', hasRealHosts: true },
-  mirrored: { mode: 'mirrored', hasRealHosts: true },
+  mirrored: { mode: 'mirrored', hasRealHosts: false },
+  'mirrored-hosts': { mode: 'mirrored', hasRealHosts: true },
 } satisfies Record<string, Setup>
 
 export interface Roles {
@@ -50,8 +50,6 @@ export class ProtectedTill extends LanTill {
     const till = new ProtectedTill(shop, setup)
     shop.patienceMs = Math.max(shop.patienceMs, 180_000)
     try {
-      if (setup.hasRealHosts && setup.mode === 'copied')
-        await Promise.all(till.servers.map((server) => server.boot().then(() => removeModule(server, 'drbd'))))
       await till.install()
       till.customers.start()
       await till.customers.untilServed()

@@ -1,10 +1,9 @@
 /**
  * `scripts/bench protection [SCENE [ROUNDS]]`: what the clients of a protected PostgreSQL see when its server stops. Default: all scenes.
  *
- *   copied          ten power cuts, on namespaces
- *   mirrored        three power cuts, on real hosts
- *   reboot          three planned reboots with a mirror, on real hosts
- *   reboot-copied   the same without DRBD
+ *   power-cut        ten power cuts, on namespaces
+ *   power-cut-hosts  three power cuts, on real hosts
+ *   reboot           three planned reboots, on real hosts
  *
  * Times count from the last acknowledgement. A client may need 2 s to reconnect. Without KVM, real hosts are much slower than servers.
  */
@@ -15,10 +14,9 @@ import { type Outcome, outcomeText } from './outcome.ts'
 import { ProtectedTill, type Setup, setups } from './protected-till.ts'
 
 const scenes: Record<string, { setup: Setup; stop: 'cutPower' | 'reboot'; rounds: number }> = {
-  copied: { setup: setups.copied, stop: 'cutPower', rounds: 10 },
-  mirrored: { setup: setups.mirrored, stop: 'cutPower', rounds: 3 },
-  reboot: { setup: setups.mirrored, stop: 'reboot', rounds: 3 },
-  'reboot-copied': { setup: setups['copied-hosts'], stop: 'reboot', rounds: 3 },
+  'power-cut': { setup: setups.mirrored, stop: 'cutPower', rounds: 10 },
+  'power-cut-hosts': { setup: setups['mirrored-hosts'], stop: 'cutPower', rounds: 3 },
+  reboot: { setup: setups['mirrored-hosts'], stop: 'reboot', rounds: 3 },
 }
 
 const [chosen, count] = process.argv.slice(2)
@@ -35,24 +33,24 @@ async function measure(name: string): Promise<string> {
   try {
     while (outcomes.length < Number(count ?? rounds)) {
       await till.repair()
-      const { seconds, lossSeconds = 0 } = await till.untilProtected()
+      const { seconds } = await till.untilProtected()
       assert.deepEqual(await till.customers.takeLost(), [], 'the return of a server lost orders')
-      // The power may fail at any point between two copies.
+      // The power may fail at any point between two heartbeats.
       await Bun.sleep(Math.random() * 10_000)
       const outcome = await till.failOver((primary) => till[stop](primary))
-      const predicted = stop === 'reboot' ? '' : `; predicted ${seconds} s, and ${lossSeconds} s lost`
+      const predicted = stop === 'reboot' ? '' : `; predicted ${seconds} s`
       console.log(`${name} ${outcomeText(outcome)}${predicted}; load average ${loadavg()[0]!.toFixed(1)}`)
-      assert(outcome.result === 'moves' || (name === 'copied' && outcome.result === 'fails over'), outcome.result)
+      assert.equal(outcome.result, 'moves', 'an order is lost, or the database has not moved')
       outcomes.push(outcome)
     }
   } finally {
     await till.close()
   }
-  const median = (figure: 'startSeconds' | 'outageSeconds' | 'lostSeconds'): string => {
+  const median = (figure: 'startSeconds' | 'outageSeconds'): string => {
     const values = outcomes.map((outcome) => outcome[figure]!)
     return `${quantile(values, 0.5).toFixed(1)} s (at most ${Math.max(...values).toFixed(1)})`
   }
-  return `${name} start ${median('startSeconds')}, commit ${median('outageSeconds')}, loss ${median('lostSeconds')}`
+  return `${name} start ${median('startSeconds')}, commit ${median('outageSeconds')}`
 }
 
 const figures: string[] = []

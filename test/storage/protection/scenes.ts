@@ -53,7 +53,7 @@ async function shutDownInTurn(till: ProtectedTill, { primary, standby }: Roles, 
   await till.boot(firstToBoot)
 }
 
-const needsOwnCluster = 'A site yields only once in ten minutes, so the long test broken-server plays it, with a copy.'
+const needsOwnCluster = 'A site yields only once in ten minutes, so the long test broken-server plays it.'
 const playedByDrill = 'This test cannot stop its witness. The simulator and the drill do that.'
 
 /** A text instead of a scene says why the lab does not play that situation. */

@@ -1,11 +1,10 @@
-// Rotation: copied copied-hosts mirrored mirrored-hosts
+// Rotation: mirrored mirrored-hosts
 /**
- * Plays the manual's table of failures on real agents. SKEIN_GROUP selects the shop: `copied` (the default) on namespaces, or
- * `mirrored`. With `-hosts`, it plays the rows that need a watchdog, a boot or a shutdown. SKEIN_ROWS selects rows, such as `power-cut,switch-off`.
+ * Plays the manual's table of failures on real agents, in namespaces. With SKEIN_GROUP=mirrored-hosts, it plays the rows that need a
+ * watchdog, a boot or a shutdown on real hosts. SKEIN_ROWS selects rows, such as `power-cut,switch-off`.
  */
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { loadavg } from 'node:os'
-import { fenceWaitMs } from '../../../agent/control/object/failover-timing.ts'
 import { type Result, resultsOf } from '../../../agent/feature/sites/autonomy/test/chain/scene.ts'
 import type { Situation } from '../../../agent/feature/sites/autonomy/test/chain/scenes/situation.ts'
 import { situations } from '../../../agent/feature/sites/autonomy/test/chain/scenes/situations.ts'
@@ -16,8 +15,8 @@ import { type RealScene, scenes } from './scenes.ts'
 setDefaultTimeout(3_600_000)
 
 type Row = keyof typeof situations
-const group = process.env.SKEIN_GROUP ?? 'copied'
-const groups: Record<string, Setup> = { ...setups, 'mirrored-hosts': setups.mirrored }
+const group = process.env.SKEIN_GROUP ?? 'mirrored'
+const groups: Record<string, Setup> = { mirrored: setups.mirrored, 'mirrored-hosts': setups['mirrored-hosts'] }
 const setup = groups[group]!
 if (!setup) throw new Error(`SKEIN_GROUP must be one of ${Object.keys(groups).join(', ')}`)
 
@@ -34,8 +33,7 @@ afterAll(() => shared?.close())
 function isPlayed(row: Row): boolean {
   const scene = scenes[row]
   if (typeof scene !== 'object' || !resultsOf(situations[row])[setup.mode]) return false
-  if (group.endsWith('-hosts')) return scene.hosts === 'real'
-  return scene.hosts === undefined || (scene.hosts === 'namespaces' && !setup.hasRealHosts)
+  return (scene.hosts === 'real') === setup.hasRealHosts
 }
 
 /** Disposing of the result makes the cluster the arbiter again. */
@@ -105,14 +103,11 @@ for (const row of (process.env.SKEIN_ROWS?.split(',') ?? rows) as Row[]) {
       await till.close()
       throw error
     })
-    // A failover may happen to lose nothing.
+    // Without a loss, the clients cannot tell a failover from a move.
     expect(outcome.result === 'moves' && expected === 'fails over' ? expected : outcome.result).toBe(expected)
     if (expected === 'two writers') return
     expect(repair).toEqual({ lost: [], hadTwoWriters: false })
-    if (setup.mode === 'mirrored') expect(outcome.lostOrders).toBe(0)
-    // An isolated primary also acknowledges orders until it is frozen or reset.
-    const isolatedSeconds = situation.isPredicted ? 0 : fenceWaitMs() / 1000
+    expect(outcome.lostOrders).toBe(0)
     expect(prediction.outcome).toBe('recovers')
-    expect(outcome.lostSeconds).toBeLessThanOrEqual((prediction.lossSeconds ?? 0) + isolatedSeconds)
   })
 }

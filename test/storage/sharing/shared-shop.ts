@@ -125,9 +125,7 @@ export class SharedShop {
     const isSettled = async (): Promise<boolean> => {
       await Bun.sleep(2000)
       const { status } = await this.volume()
-      if (status.mirror?.state !== 'current' || status.handover || (await this.replicas()).length < 3) return false
-      await this.named(status.primary).machine.output("grep 'ro:Primary.*UpToDate/UpToDate' /proc/drbd")
-      return true
+      return status.mirror?.state === 'current' && !status.handover && (await this.replicas()).length >= 3
     }
     await this.shop.until('three replicas run on a mirror', isSettled)
     await this.untilWriting(await this.replicas())

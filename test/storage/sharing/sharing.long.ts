@@ -1,4 +1,4 @@
-/** Shared volumes on real hosts, whose kernels have DRBD and an NFS client. SKEIN_POWER_CUTS sets the number of cuts. */
+/** Shared volumes on real hosts, whose kernels have an NFS client. SKEIN_POWER_CUTS sets the number of cuts. */
 import '../../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { portOf } from '../../../agent/feature/data/volumes/sharing/server-pod.ts'
