@@ -91,12 +91,14 @@ describe('a commit', () => {
     expect(flush.state).toBe('done')
   })
 
-  test('has at most one window of a bulk writer in front of it', () => {
+  test('has at most one window of a bulk writer in front of it, and passes the writes that wait', () => {
     const pair = Pair.inSync()
     pair.pause(pair.b)
     const writes = Array.from({ length: 7 }, (_, index) => pair.write(index * 6, 1, 1, 1, 1, 1, 1))
     expect(writes.filter(({ state }) => state === 'done').length * 6).toBe(limits.windowBytes)
     expect(pair.sent('flush')).toEqual([12, 24].map((position) => ({ type: 'flush', position })))
+    const small = Array.from({ length: 13 }, () => pair.write(50, 1).state)
+    expect(small.indexOf('held') * geometry.blockBytes).toBe(limits.windowBytes)
     pair.resume()
     expect(writes.map(({ state }) => state)).not.toContain('held')
   })

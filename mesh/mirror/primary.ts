@@ -286,8 +286,9 @@ export class Primary {
     assertInside(this.#replica.geometry, range)
     const { windowBytes, smallChangeBytes } = this.#limits
     const window = range.length <= smallChangeBytes ? 2 * windowBytes : windowBytes
-    await this.#until(() => this.#isServing && this.#hasRoom(window) && !this.#session?.isSettling)
+    while (this.#session?.isSettling) await this.#until(() => !this.#session?.isSettling)
     this.#runningChanges++
+    await this.#until(() => this.#isServing && this.#hasRoom(window))
     await this.#intents.announce(range, () => this.#applyWhenPossible(change)).catch(() => this.#holdUntilClosed())
     this.#runningChanges--
     if (this.#session?.isSettling) this.#changed.notify()

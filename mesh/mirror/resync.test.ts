@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'bun:test'
 import { MirrorError } from './error.ts'
 import type { Message } from './message.ts'
-import { bytes, hello, tellStandby } from './test/messages.ts'
+import { bytes, hello, markedRegions, tellStandby } from './test/messages.ts'
 import { Pair } from './test/pair.ts'
 import { connect, durableHeader, geometry, limits } from './test/server.ts'
 
@@ -111,6 +111,52 @@ describe('a resync', () => {
     pair.openStandby(pair.b)
     tellStandby(pair, hello, { type: 'begin', isAhead: false })
     expect(durableHeader(pair.b.disk)).toMatchObject({ peerId: 'x', isConsistent: false })
+  })
+
+  /** The primary is alone, and its image is full of data that the standby lacks. */
+  function farBehind(): Pair {
+    const pair = new Pair()
+    pair.a.disk.image.overwrite(0, new Uint8Array(geometry.sizeBytes).fill(1))
+    pair.openPrimary(pair.a, 1)
+    pair.openStandby(pair.b)
+    pair.outdate(1)
+    return pair
+  }
+
+  test('shows its phases and progress on both sides', () => {
+    const pair = farBehind()
+    const [primary, standby] = [pair.primary, pair.b.standby!]
+    const watch = (side: typeof primary | typeof standby, describe: () => unknown): Set<unknown> => {
+      const seen = new Set([describe()])
+      const look = (): void => void side.nextChange().then(() => [seen.add(describe()), look()])
+      look()
+      return seen
+    }
+    const own = watch(primary, () => primary.status.resyncPercent ?? primary.status.standby)
+    const theirs = watch(standby, () => standby.status.resyncPercent ?? standby.status.link)
+    pair.connect()
+    const percents = [0, 10, 20, 30, 40, 50, 60, 70]
+    expect([...own]).toEqual(['absent', 'connecting', ...percents, 80, 90, 'finishing', 'in-sync'])
+    expect([...theirs]).toEqual(['absent', 'connecting', ...percents, 'in-sync'])
+    theirs.clear()
+    pair.disconnect()
+    expect([...theirs]).toEqual(['absent'])
+  })
+
+  test('continues after a lost connection with the regions that no sweep has cleared', () => {
+    const pair = farBehind()
+    pair.link = connect(pair.a, pair.b)
+    while (pair.primary.status.resyncPercent !== 60) expect(pair.scheduler.step()).toBe(true)
+    const { receiver } = pair.link
+    const receive = receiver!.receive
+    receiver!.receive = (message) => void (message.type !== 'hashes' && receive(message))
+    expect(pair.primary.status.needsSweep).toBe(true)
+    pair.sweepAll()
+    pair.sweepAll()
+    expect(markedRegions(pair)).toEqual([6, 7, 8, 9])
+    pair.connect()
+    expect(pair.sent('compare')[0]).toMatchObject({ offset: 36 })
+    expect(pair.b.disk.image.durable).toEqual(pair.a.disk.image.durable)
   })
 
   test('keeps within the window', () => {

@@ -79,7 +79,7 @@ export const areas: Record<string, Group[]> = {
         ...sources('mesh/mirror', 'primary standby replica intent-log resync check'),
         ...sources('mesh/mirror', 'batched blocks connection geometry header region-set'),
       ],
-      tests: tests('mesh/mirror', 'mirror resync check test/simulation'),
+      tests: tests('mesh/mirror', 'mirror resync check planned test/simulation'),
     },
   ],
   permissions: [

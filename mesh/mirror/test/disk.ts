@@ -43,7 +43,8 @@ export class SimulatedFile {
 
   /** What the agent does before the volume grows. */
   enlarge(sizeBytes: number): void {
-    const padding = new Uint8Array(Math.max(0, sizeBytes - this.cache.length))
+    if (sizeBytes <= this.cache.length) return
+    const padding = new Uint8Array(sizeBytes - this.cache.length)
     this.cache = Uint8Array.of(...this.cache, ...padding)
     this.durable = Uint8Array.of(...this.durable, ...padding)
   }

@@ -9,17 +9,26 @@ interface Version {
 type Allowed = readonly (readonly Version[])[]
 
 const wrongSector = (allowed: Allowed, offset: number, bytes: Uint8Array): number =>
-  bytes.findIndex((byte, index) => !allowed[offset + index]!.some(({ value }) => value === byte))
+  bytes.findIndex((byte, index) => allowed[offset + index]?.every(({ value }) => value !== byte))
 
 export class Promises {
-  #allowed: Version[][]
+  #allowed: Version[][] = []
   /** What was allowed just before each flush completed. */
   readonly #earlier: Allowed[] = []
   #clock = 1
 
   /** A file system treats everything that it finds at mount as durable. */
   constructor(mounted: Uint8Array) {
-    this.#allowed = Array.from(mounted, (value) => [{ value, completedAt: 0 }])
+    this.grow(mounted)
+  }
+
+  get sizeBytes(): number {
+    return this.#allowed.length
+  }
+
+  /** Adopts the part of the image that is new to this mount. */
+  grow(image: Uint8Array): void {
+    for (const value of image.subarray(this.sizeBytes)) this.#allowed.push([{ value, completedAt: 0 }])
   }
 
   get flushCount(): number {
@@ -65,6 +74,11 @@ export class Promises {
   assertKept(holder: string, offset: number, bytes: Uint8Array): void {
     const wrong = wrongSector(this.#allowed, offset, bytes)
     if (wrong >= 0) throw new Error(`${holder} lacks a flushed write at offset ${offset + wrong}`)
+  }
+
+  assertImage(holder: string, image: Uint8Array): void {
+    if (image.length < this.sizeBytes) throw new Error(`${holder} is smaller than the file system`)
+    this.assertKept(holder, 0, image)
   }
 
   /** Whether a power cut of an ordinary disk, at any time so far, could have left this image. */

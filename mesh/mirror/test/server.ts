@@ -89,6 +89,10 @@ export function durableHeader({ metadata }: SimulatedDisk): Header | undefined {
   return header
 }
 
+/** The part of the disk's file that belongs to the volume. */
+export const durableImage = (disk: SimulatedDisk): Uint8Array =>
+  disk.image.durable.subarray(0, durableHeader(disk)!.geometry.sizeBytes)
+
 export class Server implements DiskHost {
   readonly random: Random
   /** The probability that a disk call fails. */

@@ -16,5 +16,5 @@ test('no fault loses a flushed write, and the mirror recovers when the faults en
   }
   if (process.env.SKEIN_SEEDS) console.log(counts)
   // The runs must reach the states that matter.
-  else expect(Object.values(counts).filter((count) => count >= 10)).toHaveLength(10)
+  else expect(Object.values(counts).filter((count) => count >= 10)).toHaveLength(14)
 }, 3_600_000)

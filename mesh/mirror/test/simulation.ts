@@ -3,25 +3,17 @@
  * between a storm of faults and a calm in which everything must finish. Throws if an invariant is broken.
  */
 import type { Random } from '../../../test/random/random.ts'
-import type { Verdict } from '../check.ts'
 import type { MirrorErrorCode } from '../error.ts'
 import { regionCount } from '../geometry.ts'
 import { layoutOf } from '../header.ts'
 import { Primary } from '../primary.ts'
+import type { NewImage } from '../replica.ts'
 import { Standby } from '../standby.ts'
 import type { SimulatedDisk } from './disk.ts'
+import * as exercises from './exercises.ts'
+import { Invariants, type Volume } from './invariants.ts'
 import { Promises } from './promises.ts'
-import { connect, durableHeader, geometry, limits, newDisk, Scheduler, Server } from './server.ts'
-
-/** The Volume object. It changes atomically, as by compare-and-swap. */
-interface Volume {
-  primary: Server
-  /** The primary's disk. A server with another disk stands for a third server. */
-  disk: SimulatedDisk
-  epoch: number
-  isStandbyCurrent: boolean
-  outdatedCount: number
-}
+import { connect, durableHeader, durableImage, geometry, limits, newDisk, Scheduler, Server } from './server.ts'
 
 /** The file system on one opened primary. */
 interface Mount {
@@ -32,12 +24,13 @@ interface Mount {
   /** What the next mount found. This one may go on, but can confirm nothing else. */
   successor?: Uint8Array
   runningRequests: number
+  isGrowing?: boolean
 }
 
 const maxRunningRequests = 5
 /** The only reasons for which a request may fail. */
 const stops: MirrorErrorCode[] = ['closed', 'disk-failed']
-const closeReasons: MirrorErrorCode[] = [...stops, 'disconnected', 'disk-full', 'old-epoch', 'unpaired']
+const closeReasons: MirrorErrorCode[] = [...stops, 'disconnected', 'disk-full', 'old-epoch', 'too-small', 'unpaired']
 
 export class Simulation {
   /** How often each interesting thing has happened, to show that the runs reach it. */
@@ -53,13 +46,11 @@ export class Simulation {
   readonly #everMounted: Promises[] = []
   /** Servers that are opening or closing their files. */
   readonly #busy = new Set<Server>()
-  /** What the latest check of each disk depended on. Without this, the checks would take most of the time. */
-  readonly #verified = new Map<Server, unknown[]>()
+  readonly #invariants = new Invariants()
   /** A third server's disk, which may take the standby's place. */
   #spare: SimulatedDisk
   /** These agents hear nothing, and keep acting on an old view. */
   readonly #oldViews = new Map<Server, Volume>()
-  readonly #epochs = new Map<SimulatedDisk, number>()
   #nextValue = 0
   #violation: unknown
 
@@ -68,17 +59,28 @@ export class Simulation {
     const scheduler = new Scheduler(seed)
     this.#scheduler = scheduler
     this.#random = scheduler.random
-    const first = new Server(scheduler, this.#usedDisk(true))
-    this.#servers = [first, new Server(scheduler, this.#usedDisk(false))]
-    this.#spare = this.#usedDisk(false)
-    this.#volumes = [{ primary: first, disk: first.disk, epoch: 1, isStandbyCurrent: false, outdatedCount: 1 }]
+    const isAlone = this.#random.chance(0.5)
+    const first = new Server(scheduler, this.#usedDisk({ isConsistent: true, isAlone }))
+    this.#servers = [first, new Server(scheduler, this.#standbyDisk())]
+    this.#spare = this.#standbyDisk()
+    this.#volumes = [
+      {
+        primary: first,
+        disk: first.disk,
+        epoch: 1,
+        firstEpoch: 1,
+        isStandbyCurrent: false,
+        outdatedCount: isAlone ? 0 : 1,
+        sizeBytes: geometry.sizeBytes,
+      },
+    ]
   }
 
   run(): void {
     for (let round = 0; round < 6; round++) {
       this.#storm()
       const mount = this.#calm()
-      if (this.#random.chance(0.2)) this.#damage(mount)
+      if (this.#random.chance(0.5)) this.#exercise(mount)
     }
   }
 
@@ -90,11 +92,18 @@ export class Simulation {
     return this.#servers[server === this.#servers[0] ? 1 : 0]
   }
 
-  #usedDisk(isConsistent: boolean): SimulatedDisk {
-    const disk = newDisk(this.#scheduler, { isConsistent })
-    for (let count = 0; count < 3; count++)
-      disk.image.overwrite(this.#random.below(geometry.sizeBytes), this.#values(1))
+  /** The file has old data, also beyond the volume's end. */
+  #usedDisk(image: Partial<NewImage>): SimulatedDisk {
+    const disk = newDisk(this.#scheduler, image)
+    disk.image.enlarge(this.#random.pick([0, 80]))
+    for (let count = 0; count < 5; count++)
+      disk.image.overwrite(this.#random.below(disk.image.cache.length), this.#values(1))
     return disk
+  }
+
+  #standbyDisk(): SimulatedDisk {
+    const sizeBytes = this.#random.pick([50, geometry.sizeBytes, 75])
+    return this.#usedDisk({ geometry: { ...geometry, sizeBytes }, isOutdated: this.#random.chance(0.5) })
   }
 
   #values(length: number): Uint8Array {
@@ -122,6 +131,10 @@ export class Simulation {
       [some(0.5), () => this.#outdate()],
       [some(0.5), () => this.#failOver()],
       [some(0.1), () => this.#replaceStandby()],
+      [some(0.3), () => this.#advanceEpoch()],
+      [some(0.3), () => this.#enlarge()],
+      [some(1), ({ standby }) => standby && this.#watch(standby.leave(), stops, () => {})],
+      [some(0.3), (server) => this.#settleAndDisconnect(server)],
       [some(0.3), (server) => this.#restartWithOldView(server)],
       [some(0.3), (server) => this.#connect(server)],
       [some(0.7), (server) => this.#cutLinks(server)],
@@ -154,15 +167,16 @@ export class Simulation {
       server.errorRate = 0
       server.disk.image.isFull = false
     }
-    for (let round = 0; round < 8; round++) {
+    for (let round = 0; round < 12; round++) {
       for (const server of this.#servers) this.#reconcile(server, this.#volume)
       this.#settle()
     }
-    const { primary: server, isStandbyCurrent } = this.#volume
+    const { primary: server, isStandbyCurrent, epoch, sizeBytes } = this.#volume
     const mount = this.#mounts.get(server)
     if (!isStandbyCurrent || mount?.primary.status.standby !== 'in-sync') throw new Error('the mirror does not recover')
     for (const code of this.#servers.flatMap(({ closeCodes }) => [...closeCodes]))
       if (!closeReasons.includes(code)) throw new Error(`a link was closed with the code ${code}`)
+    if (this.#other(server).standby?.status.link !== 'in-sync') throw new Error('the standby has a wrong status')
     if (mount.runningRequests > 0) throw new Error('a request never finishes')
 
     for (let round = 0; round < 3; round++) {
@@ -170,39 +184,45 @@ export class Simulation {
       this.#settle()
     }
     for (const { disk } of this.#servers) {
-      if (Buffer.compare(disk.image.durable, mount.promises!.latest) !== 0) throw new Error('the images differ')
+      if (Buffer.compare(durableImage(disk), mount.promises!.latest) !== 0) throw new Error('the images differ')
+      const header = durableHeader(disk)!
+      if (header.epoch !== epoch || header.geometry.sizeBytes !== sizeBytes || header.isOutdated || header.isAlone)
+        throw new Error('a header is not up to date')
       const { intents } = layoutOf(geometry)
       if (disk.metadata.durable.subarray(intents, intents + 2).some(Boolean)) throw new Error('write intents remain')
     }
     return mount
   }
 
-  /** One check stores the hashes, a sector goes bad on either disk, and the next check must repair it. */
-  #damage({ primary, promises }: Mount): void {
-    const offset = this.#random.below(geometry.sizeBytes)
-    const server = this.#random.pick(this.#servers)
-    const expectVerdict = (expected: Verdict): void => {
-      let found: Verdict | undefined
-      this.#watch(primary.check(Math.floor(offset / geometry.regionBytes)), [], (verdict) => {
-        found = verdict
-      })
-      this.#scheduler.settle()
-      if (found !== expected) throw new Error(`a check says ${found}, not ${expected}`)
-    }
-    expectVerdict('equal')
-    const { image } = server.disk
-    image.durable[offset]! ^= 1
-    if (this.#random.chance(0.3)) image.badSector = offset
-    expectVerdict(server.primary ? 'primary-repaired' : 'standby-repaired')
-    if (Buffer.compare(image.durable, promises!.latest) !== 0) throw new Error('a repair has not reached the disk')
-    this.#count('repairs')
+  #exercise(mount: Mount): void {
+    const [name, exercise] = this.#random.pick(Object.entries(exercises))
+    const server = this.#volume.primary
+    exercise({
+      random: this.#random,
+      primary: mount.primary,
+      servers: { primary: server, standby: this.#other(server) },
+      promises: mount.promises!,
+      startRequests: () => {
+        for (let count = 0; count < 3; count++) this.#request(server)
+      },
+      finish: <T>(what: string, promise: Promise<T>): T => {
+        const results: T[] = []
+        this.#watch(promise, [], (result) => results.push(result))
+        // Damage breaks the invariants until it is repaired.
+        if (exercise === exercises.damage) this.#scheduler.settle()
+        else this.#settle()
+        if (results.length === 0) throw this.#violation ?? new Error(`${what} never finishes`)
+        return results[0]!
+      },
+    })
+    this.#count(`exercises: ${name}`)
   }
 
   /** Nothing is damaged during a storm, so only a read error can lead to a repair. */
   #checkRegion({ primary }: Server): void {
     if (!primary) return
     const hasErrors = this.#servers.some(({ errorRate }) => errorRate > 0)
-    const checking = primary.check(this.#random.below(regionCount(geometry)))
+    const checking = primary.check(this.#random.below(regionCount(primary.status.header.geometry)))
     this.#watch(checking, [...stops, 'disconnected', 'disk-full'], (verdict) => {
       if (verdict === 'equal') this.#count('checks')
       else if (verdict !== 'busy' && !hasErrors) throw new Error(`a check of intact images says ${verdict}`)
@@ -212,26 +232,7 @@ export class Simulation {
   #assertSafe(): void {
     if (this.#violation) throw this.#violation
     const promises = this.#lineage.at(-1)?.promises
-    for (const server of this.#servers) {
-      const { image, metadata } = server.disk
-      if (image.hasConcurrentSyncs || metadata.hasConcurrentSyncs) throw new Error('two syncs of one file overlap')
-      const epoch = durableHeader(server.disk)?.epoch ?? -1
-      if (epoch < (this.#epochs.get(server.disk) ?? 0)) throw new Error('an image has forgotten its epoch')
-      this.#epochs.set(server.disk, epoch)
-      if (server !== this.#volume.primary && !this.#volume.isStandbyCurrent && !this.#isReliedOn(server)) continue
-      const state = [image, image.calls.write, promises, promises?.flushCount]
-      if (this.#verified.get(server)?.every((part, index) => part === state[index])) continue
-      this.#verified.set(server, state)
-      // This covers every state that a power cut could leave now.
-      promises?.assertKept('a promotable disk', 0, image.durable)
-      for (const { offset, bytes } of image.unflushed) promises?.assertKept('a promotable cache', offset, bytes)
-    }
-  }
-
-  /** A primary that is not alone may report this standby as in sync at any time, and will not tell it that it is behind. */
-  #isReliedOn(standby: Server): boolean {
-    const [own, theirs] = [durableHeader(this.#volume.primary.disk)!, durableHeader(standby.disk)!]
-    return !own.isAlone && own.peerId === theirs.imageId && theirs.peerId === own.imageId
+    for (const server of this.#servers) this.#invariants.assert(server, this.#volume, promises)
   }
 
   /** A person may promote an outdated image by force, if it calls itself consistent. */
@@ -239,7 +240,7 @@ export class Simulation {
     const header = durableHeader(disk)
     if (!header) throw new Error('both copies of the header are damaged')
     if (!header.isConsistent) this.#count('crashes of an inconsistent image')
-    else if (this.#lineage.length > 0 && !this.#everMounted.some((promises) => promises.couldLeave(disk.image.durable)))
+    else if (this.#lineage.length > 0 && !this.#everMounted.some((promises) => promises.couldLeave(durableImage(disk))))
       throw new Error('an image calls itself consistent, but mixes different times')
   }
 
@@ -259,20 +260,39 @@ export class Simulation {
     if (this.#busy.has(server)) return
     const mount = this.#mounts.get(server)
     const isPrimary = view.disk === server.disk
-    // Only a later epoch stops a primary. Stale views are otherwise passed on blindly.
-    if (mount && (mount.primary.status.stopReason || view.epoch > mount.epoch)) this.#close(server)
+    server.disk.image.enlarge(view.sizeBytes)
+    // Only another primary's epoch stops a primary. Stale views are otherwise passed on blindly.
+    if (mount && (mount.primary.status.stopReason || view.firstEpoch > mount.epoch)) this.#close(server)
     else if (mount) {
-      const { standby, outdatedCount } = mount.primary.status
+      const { standby, outdatedCount, header } = mount.primary.status
+      if (view.epoch !== header.epoch) this.#watch(mount.primary.advanceEpoch(view.epoch), stops, () => {})
+      this.#grow(mount, view.sizeBytes)
       if (!view.isStandbyCurrent)
         this.#watch(mount.primary.continueAlone({ epoch: view.epoch, count: view.outdatedCount }), stops, () => {})
       mount.primary.retry()
       if (standby === 'absent') this.#connect(server)
       if (standby === 'in-sync' && !view.isStandbyCurrent)
-        this.#scheduler.add(this, () => this.#makeCurrent(mount.epoch, outdatedCount))
+        this.#scheduler.add(this, () => this.#makeCurrent(header.epoch, outdatedCount))
     } else if (server.standby) {
       if (isPrimary) this.#close(server)
     } else if (isPrimary) this.#openPrimary(server, view.epoch)
     else this.#openStandby(server)
+  }
+
+  /** The file system takes the new space as soon as `grow` has completed. */
+  #grow(mount: Mount, sizeBytes: number): void {
+    const { primary, promises } = mount
+    if (!promises || mount.isGrowing || sizeBytes <= promises.sizeBytes) return
+    mount.isGrowing = true
+    const image = new Uint8Array(sizeBytes)
+    const growing = primary.grow(sizeBytes).then(() => primary.read(0, image))
+    const onSuccess = (): void => {
+      promises.grow(image)
+      this.#count('grown file systems')
+    }
+    this.#watch(growing, stops, onSuccess, () => {
+      mount.isGrowing = false
+    })
   }
 
   #whileBusy<T>(server: Server, promise: Promise<T>, codes: string[], onSuccess: (result: T) => void): void {
@@ -299,13 +319,16 @@ export class Simulation {
   }
 
   #openPrimary(server: Server, epoch: number): void {
-    const isStale = epoch < this.#volume.epoch
-    const refusals = ['EIO', 'disk-failed', 'old-epoch', ...(isStale ? ['inconsistent'] : [])]
-    this.#whileBusy(server, Primary.open(server.files(), epoch, { limits }), refusals, (primary) => {
+    const refusals = ['EIO', 'disk-failed', 'old-epoch', 'inconsistent', 'outdated']
+    const opening = Primary.open(server.files(), epoch, { limits })
+    opening.catch(({ code }) => {
+      if (['inconsistent', 'outdated'].includes(code) && epoch === this.#volume.epoch) this.#handBack()
+    })
+    this.#whileBusy(server, opening, refusals, (primary) => {
       const mount: Mount = { primary, epoch, runningRequests: 1 }
       server.primary = primary
       this.#mounts.set(server, mount)
-      const image = new Uint8Array(geometry.sizeBytes)
+      const image = new Uint8Array(primary.status.header.geometry.sizeBytes)
       this.#watch(primary.read(0, image), stops, () => this.#mounted(mount, image))
     })
   }
@@ -320,7 +343,7 @@ export class Simulation {
       mount.successor = image
       return
     }
-    previous?.promises?.assertKept('a new mount', 0, image)
+    previous?.promises?.assertImage('a new mount', image)
     if (previous) previous.successor = image
     if (previous && previous.epoch < mount.epoch) this.#count('mounts after a promotion')
     this.#lineage.push(mount)
@@ -342,12 +365,12 @@ export class Simulation {
       run(primary.flush(), () => {
         this.#count('flushes')
         completeFlush()
-        if (mount.successor) promises.assertKept("a deposed primary's successor", 0, mount.successor)
+        if (mount.successor) promises.assertImage("a deposed primary's successor", mount.successor)
       })
       return
     }
-    const offset = random.below(geometry.sizeBytes)
-    const length = Math.min(random.pick([1, 2, 3, 9]), geometry.sizeBytes - offset)
+    const offset = random.below(promises.sizeBytes)
+    const length = Math.min(random.pick([1, 2, 3, 9]), promises.sizeBytes - offset)
     if (promises.isBusy(offset, length)) return
     const isDiscard = random.chance(0.25)
     const bytes = isDiscard ? new Uint8Array(length) : this.#values(length)
@@ -383,13 +406,39 @@ export class Simulation {
       primary: this.#other(primary),
       disk: this.#other(primary).disk,
       epoch: epoch + 1,
+      firstEpoch: epoch + 1,
       isStandbyCurrent: staysCurrent,
       outdatedCount: staysCurrent ? 0 : 1,
     })
   }
 
-  /** The spare is new, or was a part of this mirror before. */
+  /** The recorded primary has refused its role, because it had left. The previous primary may still be running. */
+  #handBack(): void {
+    const { disk: refusing, epoch } = this.#volume
+    if (!durableHeader(refusing)!.isOutdated) this.#violation ??= new Error('a current standby cannot be promoted')
+    const { primary, disk, firstEpoch } = this.#volumes.findLast(({ disk }) => disk !== refusing)!
+    this.#record({ primary, disk, firstEpoch, epoch: epoch + 1, isStandbyCurrent: false, outdatedCount: 1 })
+    this.#count('refused promotions')
+  }
+
+  #advanceEpoch(): void {
+    const { epoch, isStandbyCurrent } = this.#volume
+    this.#record({ epoch: epoch + 1, outdatedCount: isStandbyCurrent ? 0 : 1 })
+  }
+
+  #enlarge(): void {
+    this.#record({ sizeBytes: Math.min(geometry.maxSizeBytes, this.#volume.sizeBytes + this.#random.integer(1, 9)) })
+  }
+
+  #settleAndDisconnect(server: Server): void {
+    const settling = (server.primary ?? server.standby)?.settle()
+    if (settling) this.#watch(settling, stops, () => server.later(() => this.#cutLinks(server)))
+  }
+
+  /** The spare is new, or was a part of this mirror before. The standby's image stays until a promotion has succeeded. */
   #replaceStandby(): void {
+    const { epoch, isOutdated } = durableHeader(this.#volume.disk)!
+    if (epoch < this.#volume.firstEpoch || isOutdated) return
     const server = this.#other(this.#volume.primary)
     this.#outdate()
     this.#crash([server], 'killProcess')
