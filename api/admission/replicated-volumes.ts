@@ -71,6 +71,8 @@ function refusalOf({ operation, definition, current, object, view }: AdmissionRe
   // Skein adds the field only to a `copied` volume.
   if (spec.prefersMirror && before.spec.prefersMirror === undefined)
     return 'spec.prefersMirror cannot be added to a Volume: run skein protect to turn its copy into a mirror'
+  if (before.spec.prefersMirror && !spec.prefersMirror && before.status.mirror)
+    return 'a mirror cannot become a copy: clone its PVC into the class copied'
   if (spec.share?.slot !== before.spec.share?.slot)
     return `only Skein changes spec.share: to share the volume, annotate its PVC with ${sharedAnnotation}=true`
   if (spec.sizeBytes < before.spec.sizeBytes) return 'a Volume cannot shrink'

@@ -17,6 +17,8 @@ export interface CopyPolicy {
   /** Asynchronous copies, not counting the primary or a mirror. */
   copies: number
   failover: 'manual' | 'auto'
+  /** The author of a `copied` StorageClass wrote `failover: auto`. Read it with `acceptsLoss`. */
+  allowsLoss?: boolean
   /** Automatic failover of a `copied` volume is refused if it would lose more than this. */
   maxLossSeconds: number
   /** For each transfer. Absent means the default. */
@@ -33,12 +35,8 @@ export type VolumeSource =
 export interface VolumeSpec {
   /** Never changes. `modeOf` gives the mode in effect. */
   mode: VolumeMode
-  /** Of a `copied` volume: a mirror takes the place of its first copy whenever the servers allow it. */
+  /** Of a `copied` volume: a mirror takes the place of its first copy as soon as the servers allow it, and then stays. */
   prefersMirror?: boolean
-  /** A new value lets the primary restart the volume's pods once, if it needs that to add DRBD. */
-  mirrorRequest?: string
-  /** Reserves the `Mirror.slot` of such a volume. Main sees the status in a site's log too late to keep slots unique. */
-  mirrorSlot?: number
   /** The PVC asked for access from several nodes when the volume was created. */
   prefersShare?: boolean
   /** Pods use the volume through a file server on its primary. The slot is unique, and gives the port. */
@@ -68,11 +66,9 @@ export interface Mirror {
   fencings: number
   /** An outdated peer has every write before this time. Absent if unknown. */
   outdatedAt?: string
-  /** Unique in the cluster. It gives the DRBD minor and port. */
-  slot: number
 }
 
-/** Whether a holder that has DRBD could be one half of a mirror now. */
+/** Whether a holder could be one half of a mirror now. `in-use`: a Job's pod, which cannot restart, uses the plain image. */
 export type MirrorReadiness = 'ready' | 'in-use' | 'no-room' | 'has-snapshots' | 'failed'
 
 /** The data of a VolumeSnapshot. A holder deletes its snapshots that are no longer listed. */
@@ -118,8 +114,6 @@ export interface VolumeState {
   mirror?: Mirror
   /** Written by each holder for itself, while a volume that prefers a mirror has none. */
   mirrorReadiness?: Record<string, MirrorReadiness>
-  /** The last `spec.mirrorRequest` that a primary has acted on. */
-  observedMirrorRequest?: string
   handover?: Handover
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
@@ -208,6 +202,15 @@ export function modeOf({ spec, status }: { spec: Pick<VolumeSpec, 'mode'>; statu
   return status.mirror ? 'mirrored' : spec.mode
 }
 
+/** Whether an automatic failover may promote a copy that lacks acknowledged writes. A protected volume never accepts that. */
+export function acceptsLoss({
+  mode,
+  prefersMirror,
+  policy,
+}: Pick<VolumeSpec, 'mode' | 'prefersMirror' | 'policy'>): boolean {
+  return mode === 'copied' && !prefersMirror && policy.failover === 'auto' && policy.allowsLoss === true
+}
+
 /** The number of asynchronous copies that the volume shall have now. */
 export function wantedCopies({ spec, status }: Pick<ReplicatedVolume, 'spec' | 'status'>): number {
   return spec.mode === 'copied' && status.mirror ? Math.max(0, spec.policy.copies - 1) : spec.policy.copies
@@ -230,7 +233,7 @@ export function imageBytesFor(sizeBytes: number): number {
 /** The built-in StorageClass with a replica and automatic failover. It is the default in bound namespaces. */
 export const protectedClassName = 'skein-protected'
 
-/** On a `copied` StorageClass, with the value `true`: a new volume is `mirrored` if its servers support that. */
+/** On a `copied` StorageClass, with the value `true`: its volumes get a mirror, and never fail over with a loss. */
 export const preferMirrorAnnotation = 'skein.local/prefer-mirror'
 
 /** On a PVC. `true` shares an existing volume between nodes, and `false` keeps a new volume from being shared. */

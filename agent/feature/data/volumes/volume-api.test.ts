@@ -3,7 +3,8 @@ import { replicatedVolumes, type VolumeSpec, type VolumeState } from '../../../.
 import { customresourcedefinitions } from '../../../../api/schema/generated/resources.ts'
 import { startTestServer, type TestServer } from '../../../../test/kubectl/test-server.ts'
 import { volumeCrd } from './control/crd.ts'
-import { specOf } from './decision/test/samples.ts'
+import { withPrimary } from './decision/primary-change.ts'
+import { mirror, specOf } from './decision/test/samples.ts'
 
 let server: TestServer
 beforeAll(async () => {
@@ -26,7 +27,7 @@ const create = (name: string, spec: Partial<VolumeSpec> = {}, status: Partial<Vo
 
 test('kubectl get volumes shows the mode in effect, and the object keeps its own', async () => {
   await create('copy', { prefersMirror: true })
-  await create('mirror', { prefersMirror: true }, { mirror: { peer: 'b', state: 'current', fencings: 0, slot: 0 } })
+  await create('mirror', { prefersMirror: true }, { mirror: { peer: 'b', state: 'current', fencings: 0 } })
   const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' }
   const response = await server.fetch(`${path}?includeObject=Object`, { headers })
   const { rows } = (await response.json()) as { rows: { cells: string[]; object: { spec: VolumeSpec } }[] }
@@ -44,4 +45,18 @@ test('a user can switch prefersMirror off and on, but can neither add it nor cha
   expect(await patch('plain', { prefersMirror: true })).toBe(403)
   expect(await patch('plain', { prefersMirror: false })).toBe(200)
   for (const prefersMirror of [false, true]) expect(await patch('protected', { prefersMirror })).toBe(200)
+  await create('paired', { prefersMirror: true }, { mirror })
+  expect(await patch('paired', { prefersMirror: false })).toBe(403)
+})
+
+test("an update keeps the fields that release 0.6.0's nodes need", async () => {
+  const [spec, status] = [
+    { prefersMirror: true, mirrorSlot: 3, mirrorRequest: '1' },
+    { mirror: { ...mirror, slot: 3 }, observedMirrorRequest: '1' },
+  ]
+  await create('stored', spec, status)
+  const volumes = server.client.resource(replicatedVolumes)
+  const stored = await volumes.get('stored')
+  const updated = await volumes.update({ ...stored, status: withPrimary(stored.status, 'a2', 2) })
+  expect(updated).toMatchObject({ spec, status: { mirror: { peer: 'a', slot: 3 }, observedMirrorRequest: '1' } })
 })

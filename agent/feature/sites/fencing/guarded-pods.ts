@@ -48,8 +48,8 @@ const needsGuard = (volume: Pick<ReplicatedVolume, 'spec'> | undefined): boolean
   volume?.spec.mode === 'copied' && volume.spec.policy.failover === 'auto'
 
 /**
- * Why a pod of a bound namespace needs a guard, if it does. The class `mirrored` needs none, because it stops its own writes. A volume
- * that only prefers a mirror always needs one, because its mirror can become a copy at any time.
+ * Why a pod of a bound namespace needs a guard, if it does. The class `mirrored` needs none, because it stops its own writes. A protected
+ * volume always has one, because it may have no mirror yet, or lose it when a Node is removed.
  */
 export function guardReasons(
   pod: Pod,

@@ -57,7 +57,7 @@ export async function protect(
     await client.resource(replicatedVolumes).patch(name, { spec: { policy } }, { type: 'merge', dryRun }).catch(refuse)
   for (const name of dryRun ? [] : plan.mirrors) {
     // The volume's primary does the rest, whether or not this node and the command keep running.
-    const spec = { prefersMirror: true, mirrorRequest: crypto.randomUUID() }
+    const spec = { prefersMirror: true }
     await client.resource(replicatedVolumes).patch(name, { spec }, { type: 'merge' }).catch(refuse)
   }
   plan.notes.push(await backupNote(admin, facts))

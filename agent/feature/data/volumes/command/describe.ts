@@ -23,7 +23,6 @@ export const describe: Subcommand<RunningNodeFlags> = {
 
 export function descriptionText(volume: VolumeSummary): string {
   const { policy, mode, storageClass, diverged } = volume
-  const hasLossLimit = mode === 'copied' && policy?.failover === 'auto'
   const facts = Object.entries({
     PVC: pvcText(volume),
     Volume: volume.name,
@@ -36,7 +35,7 @@ export function descriptionText(volume: VolumeSummary): string {
     'Moving to': volume.movingTo,
     Epoch: volume.epoch,
     'Copy interval': policy?.copies && periodText(policy.everySeconds),
-    Failover: hasLossLimit ? `auto, if at most ${periodText(policy.maxLossSeconds)} is lost` : policy?.failover,
+    Failover: failoverText(volume),
     'Last backup': timeText(volume.lastBackup),
   }).flatMap(([name, value]) => (value ? `${`${name}:`.padEnd(16)}${value}` : []))
   const copies = volume.copies.map((copy) => [copy.node, copy.role, copyStateText(copy), timeText(copy.takenAt)])
@@ -66,6 +65,13 @@ export function descriptionText(volume: VolumeSummary): string {
       : '',
     volume.problems.map((line) => `! ${line}`).join('\n'),
   ])
+}
+
+function failoverText({ policy, mode }: VolumeSummary): string | undefined {
+  if (mode !== 'copied' || policy?.failover !== 'auto') return policy?.failover
+  return policy.allowsLoss
+    ? `auto, if at most ${periodText(policy.maxLossSeconds)} is lost`
+    : 'manual, until the volume has a mirror'
 }
 
 function placeRow({ kind, node = '-', state, name, version, isVerifying, takenAtMs }: Place): string[] {

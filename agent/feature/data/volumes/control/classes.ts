@@ -7,7 +7,7 @@ import {
   volumeDriver,
 } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
-import { type Nodes, shareNetwork } from '../decision/node-facts.ts'
+import { prefersMirror, readClass } from './parameters.ts'
 
 const common = {
   provisioner: volumeDriver,
@@ -25,9 +25,6 @@ export const builtInClasses: StorageClass[] = [
   },
 ]
 
-export const prefersMirror = ({ metadata }: StorageClass): boolean =>
-  metadata?.annotations?.[preferMirrorAnnotation] === 'true'
-
 /** A class with a fixed mode is returned unchanged. */
 export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageClass {
   return prefersMirror(storageClass)
@@ -35,24 +32,20 @@ export function withMode(storageClass: StorageClass, mode: VolumeMode): StorageC
     : storageClass
 }
 
-/** Why a volume with this primary does not become a mirror automatically. A neighbour that is down counts. */
-export function mirrorRefusal(primary: string, nodes: Nodes): string | undefined {
-  const able = [...nodes.values()].filter(({ modes }) => modes.includes('mirrored'))
-  const own = able.find(({ name }) => name === primary)
-  if (!own) return `${primary} cannot use DRBD (see skein node check ${primary})`
-  const near = able.filter((node) => shareNetwork(own, node))
-  if (near.length < 2) return 'no second server on this network has reported DRBD support (see skein check there)'
-  // Any of them may become the peer later.
-  const encrypting = near.find(({ alwaysEncrypts }) => alwaysEncrypts)
-  return encrypting && `${encrypting.name} runs with --encrypt always, and mirror traffic is not encrypted`
-}
-
-/** The class with the mode that a volume with this primary would have now. */
-export function classOn(storageClass: StorageClass, primary: string, nodes: Nodes): StorageClass {
-  return mirrorRefusal(primary, nodes) ? storageClass : withMode(storageClass, 'mirrored')
-}
-
-/** The volume is a mirror whenever its servers allow that, so their present support does not matter. */
+/** The volume becomes a mirror as soon as its servers allow that, so their present support does not matter. */
 export function withMirrorPreference(volume: ReplicatedVolume): ReplicatedVolume {
   return volume.spec.mode === 'copied' ? { ...volume, spec: { ...volume.spec, prefersMirror: true } } : volume
+}
+
+/**
+ * Decides how a `copied` volume fails over automatically if its spec does not say so yet, because release 0.6.0 created it or a
+ * person edited its policy. Unless its class allows a loss, it needs a mirror. Undefined if there is nothing to decide.
+ */
+export function withFailoverKind(volume: ReplicatedVolume, storageClass: StorageClass): ReplicatedVolume | undefined {
+  const { spec } = volume
+  const { policy } = spec
+  const isDecided = spec.prefersMirror !== undefined || policy.allowsLoss !== undefined
+  if (spec.mode !== 'copied' || policy.failover !== 'auto' || isDecided) return undefined
+  if (!readClass(storageClass).policy.allowsLoss) return withMirrorPreference(volume)
+  return { ...volume, spec: { ...spec, policy: { ...policy, allowsLoss: true } } }
 }

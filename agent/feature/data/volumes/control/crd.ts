@@ -31,7 +31,10 @@ const policy = object(
     failover: oneOf('manual', 'auto'),
     maxLossSeconds: integer(0, 'The most that an automatic failover may lose.'),
   },
-  { rateBytesPerSecond: integer(1, 'The limit of each transfer.') },
+  {
+    allowsLoss: flag('An automatic failover may promote a copy. It has no effect on a volume that prefers a mirror.'),
+    rateBytesPerSecond: integer(1, 'The limit of each transfer.'),
+  },
 )
 
 const spec = object(
@@ -45,11 +48,9 @@ const spec = object(
   {
     source: object('The first content.', { kind: name }),
     origin: object('What an undelete restores.', {}),
-    prefersMirror: flag('A mirror takes the place of the first copy whenever the servers allow it.'),
-    mirrorRequest: { type: 'string', description: 'A new value restarts the pods once, if a mirror needs that.' },
+    prefersMirror: flag('A mirror takes the place of the first copy as soon as the servers allow it.'),
     prefersShare: flag('The volume is shared between nodes as soon as they allow it.'),
     share: object('Written by Skein. Pods use the volume over NFS.', { slot: integer(0, 'Selects the port.') }),
-    mirrorSlot: integer(0, 'Written by Skein. Reserves the port of the mirror.'),
   },
 )
 
@@ -70,7 +71,6 @@ const status = object(
         peer: name,
         state: oneOf('current', 'outdated'),
         fencings: integer(0, 'How often the peer was marked as outdated.'),
-        slot: integer(0, 'Selects the DRBD device and port.'),
       },
       { outdatedAt: typed.text },
     ),
@@ -95,7 +95,6 @@ const status = object(
       }),
     ),
     mirrorReadiness: typed.mapOf(typed.text),
-    observedMirrorRequest: typed.text,
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
     behindSince: typed.mapOf(typed.text),
@@ -116,7 +115,7 @@ const status = object(
   },
 )
 
-export const revision = 8
+export const revision = 9
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

@@ -12,7 +12,7 @@ import { type Watch, watch } from '../../../../control/controller-runtime/contro
 import { isDeleting, nameOf, namespaceOf, uidOf } from '../../../../control/object/meta.ts'
 import { matchesNodeAffinity } from '../../../../control/object/node-selector.ts'
 import { isOnNode } from '../../../../control/object/volume-match.ts'
-import { awaitsFence, type FailoverOptions, type Member } from '../decision/failover.ts'
+import { awaitsFence, type FailoverOptions, holdOn, type Member } from '../decision/failover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { startObstacle } from '../decision/pod-start.ts'
 import { lossOf } from '../decision/promote.ts'
@@ -42,7 +42,7 @@ const boundCopiedIn = (view: VolumeView, namespace: string | undefined): Replica
 
 /**
  * The sets that fail over with this volume, ordered by their first volume. In a bound namespace these are all sets with a
- * `copied` volume on the same primary. A set that is unused, or configured so that it never fails over, holds no other set back.
+ * `copied` volume on the same primary. A set that is unused, or that only a person may promote, holds no other set back.
  */
 export function groupOf(view: VolumeView, volume: ReplicatedVolume): PodSet[] {
   const { primary } = volume.status
@@ -52,10 +52,11 @@ export function groupOf(view: VolumeView, volume: ReplicatedVolume): PodSet[] {
     volumes.every(
       ({ spec, status }) =>
         spec.policy.failover === 'auto' &&
+        !holdOn({ spec, status }) &&
         namedNodes(status).some((name) => name !== primary && users.every((pod) => mayRunOn(view, pod, name))),
     )
   const own = podSetOf(view, volume)
-  // With the taint, a person has given the primary up, so whatever can continue does.
+  // With the taint, the primary is not expected back, so whatever can continue does.
   if (!joins(own) || view.nodes().get(primary)?.health === 'out-of-service') return [own]
   const others = boundCopiedIn(view, volume.spec.claim.namespace)
     .filter((one) => one.status.primary === primary && isInService(view, one))

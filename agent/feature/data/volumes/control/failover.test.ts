@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'bun:test'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import { applyPromotion, planPromotion } from './manual-promotion.ts'
@@ -23,7 +24,7 @@ test.each([
   expect((await scene.volume()).status.lostWrites?.length ?? 0).toBe(Number(mode === 'copied'))
 })
 
-test('a copy beyond maxLoss is promoted only by the out-of-service taint', async () => {
+test('a copy beyond maxLoss is not promoted, even with the out-of-service taint', async () => {
   scene = await VolumeScene.start()
   await scene.addClass('auto', { failover: 'auto' })
   await scene.run('auto')
@@ -36,7 +37,32 @@ test('a copy beyond maxLoss is promoted only by the out-of-service taint', async
     spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] },
   })
   await scene.pass(3)
-  expect(await scene.podNode()).toBe('node-1')
+  expect((await scene.volume()).status.primary).toBe('node-0')
+})
+
+test('a protected volume without a mirror waits for a person', async () => {
+  scene = await VolumeScene.start()
+  await scene.setModes('node-1', ['copied'])
+  await scene.run('skein-protected')
+  await scene.killPrimary()
+  await scene.pass(70)
+  expect((await scene.volume()).status).toMatchObject({ primary: 'node-0', copies: ['node-1'] })
+  expect(await scene.events()).toMatch(/FailoverBlocked: .*has no mirror.*skein volumes promote/)
+})
+
+test.each([
+  ['auto', undefined, true],
+  ['copied', true, undefined],
+  ['skein-protected', true, undefined],
+])('a stored volume with automatic failover in the class %s prefers a mirror: %p', async (name, prefers, allows) => {
+  scene = await VolumeScene.start()
+  await scene.addClass('auto', { failover: 'auto' })
+  await scene.run(name)
+  const spec = { prefersMirror: null, policy: { failover: 'auto', allowsLoss: null } }
+  await scene.patch(replicatedVolumes, (await scene.volume()).metadata!.name!, { spec })
+  await scene.pass(2)
+  const { prefersMirror, policy } = (await scene.volume()).spec
+  expect([prefersMirror, policy.allowsLoss]).toEqual([prefers, allows])
 })
 
 test('a cut line moves nothing', async () => {

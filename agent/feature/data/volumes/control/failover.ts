@@ -15,7 +15,7 @@ import { fencedAfterMs, reactionMs, rebootWaitMs } from '../../../../control/obj
 import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import { controllerOf, isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { updateTogether } from '../../../../control/volume-state/client.ts'
-import { awaitsFence, failOver, failoverDueInMs, type Member } from '../decision/failover.ts'
+import { awaitsFence, failOver, failoverDueInMs, holdOnSet, type Member } from '../decision/failover.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import { namedNodes } from '../decision/inventory.ts'
 import { deadForMs, type Wait } from '../decision/loss.ts'
@@ -106,10 +106,11 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
   // The first volume acts for its group. Without a pod there is no reason yet to give up the primary's last writes.
   if (nameOf(set[0]!) !== nameOf(volume) || (isUnused && primary?.health !== 'out-of-service')) return undefined
   const block = (why: string): void => {
-    const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see skein volumes promote`
+    const message = `The primary ${from} is not ready, and ${why}. Bring the node back, or see what a promotion would lose with skein volumes promote`
     for (const member of set) view.event(writer, member, 'Warning', 'FailoverBlocked', message)
   }
   const dueInMs = primary && failoverDueInMs(set, primary)
+  if (primary?.health === 'ready') return undefined
   if (primary?.health === 'away') {
     // Every failover passes through this state. A branch shows it by a verdict, and leaves the Ready condition as it was.
     const verdictAgeMs =
@@ -117,7 +118,7 @@ async function failOverGroup(view: VolumeView, volume: ReplicatedVolume, writer:
     const leftMs = reactionMs - Math.min(primary.forMs, Math.abs(verdictAgeMs))
     if (leftMs > 0) return leftMs
     block('no neighbour confirms that it is off (a neighbour that has just booted needs two minutes for that)')
-  } else if (dueInMs === undefined) block(primary ? 'failover is manual' : 'its Node was deleted')
+  } else if (dueInMs === undefined) block((primary && holdOnSet(set, primary)?.reason) ?? 'its Node was deleted')
   if (!primary || dueInMs !== 0) return dueInMs
   const guarded = set.find(awaitsFence)
   if (guarded && primary.health === 'dead') {
@@ -144,6 +145,9 @@ async function promoteGroup(view: VolumeView, group: PodSet[], writer: Writer): 
   for (const [index, { volumes, users, begun }] of group.entries()) {
     const about = group.length > 1 ? `the namespace's volumes wait for the PVC ${volumes[0]!.spec.claim.name}: ` : ''
     const members = asked[index]
+    const outdated = volumes.find(({ status }) => status.mirror?.state === 'outdated')?.status.mirror
+    if (!members && outdated)
+      return `${about}the mirror on ${outdated.peer} is outdated, so it may lack acknowledged writes`
     if (!members) return `${about}no ready node both has a usable copy and may run the pod`
     if (lacksFirstCopy(members) && asked.some((set) => set && !lacksFirstCopy(set))) {
       // Not even a person can promote this set, so the others wait only for as long as a reboot may take.

@@ -26,11 +26,11 @@ import { volumeCrds } from './settings.ts'
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'
 
-export function volumeControllers(holderReports: HolderReports): ControllerFactory[] {
+export function volumeControllers(holderReports: HolderReports, isUpgraded?: () => boolean): ControllerFactory[] {
   return [
     (context) => new Controller(context, installer(context)),
     whenServed([replicatedVolumes], async (context) =>
-      (await import('./controllers.ts')).createControllers(context, holderReports),
+      (await import('./controllers.ts')).createControllers(context, holderReports, isUpgraded),
     ),
   ]
 }

@@ -1,6 +1,6 @@
 /** Turns Nodes and the holders' answers into the input of the decisions. */
 
-import { alwaysEncrypts, hasCapability } from '../../../../../api/object/capabilities.ts'
+import { hasCapability } from '../../../../../api/object/capabilities.ts'
 import { explicitZoneOf, siteOf, verdictOf } from '../../../../../api/object/site.ts'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
@@ -31,7 +31,6 @@ export function factsOf(node: Node, nowMs: number): NodeFacts {
     deadForMs: deadAtMs && Math.max(0, nowMs - deadAtMs),
     isHolderDown: !hasCapability(node, 'volume-holder'),
     isCordoned: node.spec?.unschedulable === true,
-    alwaysEncrypts: alwaysEncrypts(node),
     ...volumeSupportOf(node),
   }
 }

@@ -9,6 +9,17 @@ test('the defaults depend on the mode and the interval', () => {
   expect(read({ every: '1h', rate: '1Mi' }).policy).toMatchObject({ maxLossSeconds: 7200, rateBytesPerSecond: 2 ** 20 })
 })
 
+test('only the author of a copied class allows a loss', () => {
+  const allows = (parameters: Record<string, string>, metadata = {}) =>
+    readClass({ provisioner: '', metadata, parameters }).policy.allowsLoss
+  const auto = { failover: 'auto' }
+  expect(allows(auto)).toBe(true)
+  expect(allows({})).toBeUndefined()
+  expect(allows({ mode: 'mirrored', copies: '1' })).toBeUndefined()
+  expect(allows(auto, { name: 'skein-protected' })).toBeUndefined()
+  expect(allows(auto, { annotations: { 'skein.local/prefer-mirror': 'true' } })).toBeUndefined()
+})
+
 test.each([
   'mode=raid',
   'every=60',

@@ -1,6 +1,6 @@
 /** The parameters of a StorageClass whose provisioner is Skein's volume driver. */
 import { shortened } from '../../../../../api/object/short-text.ts'
-import type { VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+import { preferMirrorAnnotation, protectedClassName, type VolumeSpec } from '../../../../../api/object/volume-kind.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { parseQuantity, quantityValue } from '../../../../../api/schema/quantity.ts'
 import { durationMs } from '../../../../framework/duration.ts'
@@ -49,7 +49,11 @@ export interface ClassSettings extends Pick<VolumeSpec, 'mode' | 'policy'> {
   problems: { field: string; value: string; message: string }[]
 }
 
-export function readClass({ parameters = {} }: StorageClass): ClassSettings {
+export const prefersMirror = ({ metadata }: StorageClass): boolean =>
+  metadata?.annotations?.[preferMirrorAnnotation] === 'true'
+
+export function readClass(storageClass: StorageClass): ClassSettings {
+  const { metadata, parameters = {} } = storageClass
   const { values, problems: invalid, unknownKeys } = schema.inspect(parameters)
   const { mode = 'copied', every = 60, maxLoss = Math.max(300, 2 * every) } = values
   const failover = values.failover ?? (mode === 'mirrored' ? 'auto' : 'manual')
@@ -70,5 +74,9 @@ export function readClass({ parameters = {} }: StorageClass): ClassSettings {
     message,
   }))
   const limit = values.rate === undefined ? {} : { rateBytesPerSecond: values.rate }
-  return { mode, policy: { everySeconds: every, copies: count, failover, maxLossSeconds: maxLoss, ...limit }, problems }
+  // In a protected class, `failover: auto` means the mirror's failover.
+  const isProtected = prefersMirror(storageClass) || metadata?.name === protectedClassName
+  const loss = mode === 'copied' && failover === 'auto' && !isProtected ? { allowsLoss: true } : {}
+  const policy = { everySeconds: every, copies: count, failover, maxLossSeconds: maxLoss, ...loss, ...limit }
+  return { mode, policy, problems }
 }

@@ -19,7 +19,6 @@ test.each(['copied', 'mirrored'])(
     const [data, log] = [(await scene.volume()).status, (await scene.volume('log')).status]
     for (const status of [data, log])
       expect([status.epoch, status.primary, status.requested]).toEqual([2, 'node-1', undefined])
-    if (mode === 'mirrored') expect([data.mirror?.slot, log.mirror?.slot].sort()).toEqual([0, 1])
     await scene.drain('node-1')
     expect(await scene.podNode()).toBeUndefined()
   },

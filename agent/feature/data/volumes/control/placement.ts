@@ -1,11 +1,5 @@
 /** Keeps a volume's copies placed, and moves its primary to where its pods need it. */
-import {
-  holdersOf,
-  modeOf,
-  type ReplicatedVolume,
-  siteOwnerOf,
-  type VolumeState,
-} from '../../../../../api/object/volume-kind.ts'
+import { holdersOf, modeOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
@@ -15,7 +9,6 @@ import { place, replaceAfterMs } from '../decision/placement.ts'
 import { isLeftBehind } from './failover.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
-const mirrorSlots = 1000
 /** Room that is reserved for other new volumes becomes free without an event for this one. */
 const roomCheckMs = 30_000
 
@@ -41,19 +34,18 @@ export async function reconcilePlacement(
     view.event(writer, volume, 'Normal', ...describeMove(status, moved))
     return undefined
   }
-  if (view.context.branch) return undefined
-  const needsSlot = !status.mirror && (spec.prefersMirror || (spec.mode === 'mirrored' && !siteOwnerOf(volume)))
+  const { branch } = view.context
+  // A branch does not know since when an unreachable node has been away.
+  for (const node of branch ? nodes.values() : []) if (node.health === 'away') node.forMs = 0
   const placed = place(status, spec, nodes, {
     together: holdersToFollow(view, volume),
-    freeSlot: staysCopyWithOthers(view, volume, nodes)
-      ? undefined
-      : (spec.mirrorSlot ?? (needsSlot ? freeSlot(view) : undefined)),
+    staysCopy: staysCopyWithOthers(view, volume, nodes),
     peer: demand.isUsed ? undefined : demand.wanted,
   })
   const others = holdersOf(placed).slice(1)
-  if (!isEquivalent(placed, status)) {
-    const reserved = spec.prefersMirror && placed.mirror ? { ...spec, mirrorSlot: placed.mirror.slot } : spec
-    await writeState(writer, { ...volume, spec: reserved }, placed)
+  // Copies may be in other sites, so a branch only adds or replaces a mirror.
+  if (branch ? placed.mirror && placed.mirror.peer !== status.mirror?.peer : !isEquivalent(placed, status)) {
+    await writeState(writer, volume, placed)
     view.event(
       writer,
       volume,
@@ -107,13 +99,7 @@ function staysCopyWithOthers(view: VolumeView, volume: ReplicatedVolume, nodes: 
     spec.prefersMirror === true && !status.mirror && status.copies.length > 0
   if (!awaitsMirror(volume)) return false
   const others = view.setOf(volume).filter((other) => nameOf(other) !== nameOf(volume) && awaitsMirror(other))
-  return others.some(({ spec, status }) => !place(status, spec, nodes, { freeSlot: 0 }).mirror)
-}
-
-function freeSlot(view: VolumeView): number | undefined {
-  const taken = new Set(view.volumes.list().flatMap(({ spec, status }) => [spec.mirrorSlot, status.mirror?.slot]))
-  for (let slot = 0; slot < mirrorSlots; slot++) if (!taken.has(slot)) return slot
-  return undefined
+  return others.some(({ spec, status }) => !place(status, spec, nodes).mirror)
 }
 
 function describeMove(before: VolumeState, after: VolumeState): [reason: string, message: string] {

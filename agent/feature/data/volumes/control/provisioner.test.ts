@@ -1,10 +1,9 @@
 import { afterEach, expect, test } from 'bun:test'
 import { siteLabel } from '../../../../../api/object/site.ts'
-import { replicatedVolumes, volumeSupportAnnotation } from '../../../../../api/object/volume-kind.ts'
+import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
   namespaces,
-  nodes,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../../../../api/schema/generated/resources.ts'
@@ -75,30 +74,33 @@ test('PVCs that cannot be served stay Pending and say why', async () => {
 test.each([
   [['copied', 'mirrored'], { spec: { prefersMirror: true }, status: { copies: [], mirror: { peer: 'node-1' } } }],
   [['copied'], { spec: { mode: 'copied', policy: { everySeconds: 10 } }, status: { copies: ['node-1'] } }],
-])(
-  'a protected volume starts at once, and gets its replica when the neighbour publishes its modes %j',
-  async (modes, expected) => {
-    scene = await VolumeScene.start(['a', 'a'])
-    const publish = (text: string | null) =>
-      scene.patch(nodes, 'node-1', { metadata: { annotations: { [volumeSupportAnnotation]: text } } })
-    await publish(null)
-    await scene.run('skein-protected')
-    expect(await scene.podNode()).toBe('node-0')
-    await publish(JSON.stringify({ modes, freeBytes: 9 * gibibyte }))
-    await scene.pass(10)
-    expect(await scene.volume()).toMatchObject(expected)
-    expect((await scene.volume()).spec.policy.failover).toBe('auto')
-    expect(await scene.events()).not.toContain('NotMirrored')
-  },
-)
-
-test('a protected volume is not mirrored to a server that encrypts its traffic on the LAN', async () => {
+])('a new protected volume waits for its neighbour to publish the modes %j', async (modes, expected) => {
   scene = await VolumeScene.start(['a', 'a'])
-  await scene.patch(nodes, 'node-1', { metadata: { annotations: { 'skein.local/shared-flags': 'encrypt=always' } } })
+  await scene.setModes('node-1', null)
   await scene.run('skein-protected')
-  await scene.pass(10)
-  expect((await scene.volume()).status.mirror).toBeUndefined()
-  expect(await scene.events()).toContain('node-1 runs with --encrypt always')
+  expect(await scene.podNode()).toBeUndefined()
+  await scene.setModes('node-1', modes)
+  await scene.pass(5)
+  expect(await scene.volume()).toMatchObject(expected)
+  expect((await scene.volume()).spec.policy.failover).toBe('auto')
+  expect(await scene.podNode()).toBe('node-0')
+})
+
+test('a new protected volume waits for its mirror, but not for long', async () => {
+  scene = await VolumeScene.start(['a', 'a'])
+  scene.isMirrorBlocked = true
+  await scene.run('skein-protected')
+  expect(await scene.podNode()).toBeUndefined()
+  await scene.pass(15)
+  expect(await scene.podNode()).toBe('node-0')
+  expect((await scene.volume()).status.mirror?.state).toBe('outdated')
+})
+
+test('nodes that may run release 0.6.0 get no new mirror', async () => {
+  scene = await VolumeScene.start(['a', 'a'])
+  scene.isUpgraded = false
+  await scene.run('skein-protected')
+  expect((await scene.volume()).status).toMatchObject({ copies: ['node-1'] })
 })
 
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {

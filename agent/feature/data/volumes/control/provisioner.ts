@@ -19,6 +19,7 @@ import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { type ControllerDefinition, reads, watch } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
+import { creationTimeMs } from '../../../../control/object/failed-over.ts'
 import { isDeleting, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import {
@@ -32,18 +33,20 @@ import {
 } from '../../../../control/object/volume-match.ts'
 import { withScratchMark } from '../../../../worker/volume/local-path/scratch.ts'
 import type { NodeFacts } from '../decision/node-facts.ts'
-import { canHold, choosePrimary } from '../decision/placement.ts'
+import { canHold, choosePrimary, place } from '../decision/placement.ts'
 import { withPrimary } from '../decision/primary-change.ts'
 import { wantsShare } from '../decision/sharing.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
-import { mirrorRefusal, prefersMirror, withMirrorPreference } from './classes.ts'
+import { withMirrorPreference } from './classes.ts'
 import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
-import { readClass } from './parameters.ts'
+import { prefersMirror, readClass } from './parameters.ts'
 import { sharingObstacle } from './sharing.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
+/** A new volume waits at most this long for its mirror, so that a blocked port does not keep its pods down. */
+const mirrorWaitMs = 20_000
 
 interface Request {
   view: VolumeView
@@ -134,7 +137,6 @@ async function create(request: Request, name: string): Promise<number | undefine
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
   const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
   if (!primary) return retryMs
-  const facts = view.nodes()
   const changesMode = prefersMirror(storageClass)
   const fixed = volumeFor(claim, storageClass, name, primary, resolved.source)
   const volume = changesMode ? withMirrorPreference(fixed) : fixed
@@ -148,22 +150,17 @@ async function create(request: Request, name: string): Promise<number | undefine
     'Provisioning',
     `Creating the ${changesMode ? 'protected' : volume.spec.mode} volume ${name} on ${primary}`,
   )
-  const refusal = changesMode && volume.spec.mode === 'copied' && mirrorRefusal(primary, facts)
-  // A second server that has yet to arrive or to report may still become the mirror.
-  if (refusal && !(facts.get(primary)?.modes.includes('mirrored') && isUndecided(view, primary)))
-    writer.event(
-      claim,
-      'Normal',
-      'NotMirrored',
-      `A failover loses the writes since the last copy, because ${refusal}. To require a mirror, create the PVC with the class mirrored`,
-    )
   return undefined
 }
 
-function isUndecided(view: VolumeView, primary: string): boolean {
-  const facts = view.nodes()
-  const site = facts.get(primary)?.site
-  return !isSupportKnown(view, site) || !facts.values().some((node) => node.site === site && node.name !== primary)
+/** For how much longer the volume is withheld from its pods, so that their first write is mirrored. */
+function mirrorDueInMs(view: VolumeView, volume: ReplicatedVolume): number {
+  const { spec, status } = volume
+  if ((spec.mode !== 'mirrored' && !spec.prefersMirror) || status.mirror?.state === 'current') return 0
+  const facts = view.nodes(nameOf(volume))
+  const isComing = place(status, spec, facts).mirror || !isSupportKnown(view, facts.get(status.primary)?.site)
+  const ageMs = Math.abs(view.context.clock.nowMs() - creationTimeMs(volume))
+  return isComing ? mirrorWaitMs - ageMs : 0
 }
 
 async function finish(request: Request, volume: ReplicatedVolume): Promise<number | undefined> {
@@ -171,6 +168,8 @@ async function finish(request: Request, volume: ReplicatedVolume): Promise<numbe
   const { status } = volume
   if (!status.provisioning || status.trashedAt || view.persistentVolumeOf(volume)) return undefined
   if (status.populated) {
+    const waitMs = mirrorDueInMs(view, volume)
+    if (waitMs > 0) return waitMs
     if (wantsShare(volume, claim) && !volume.spec.share) {
       const obstacle = sharingObstacle(view, volume)
       // No pod may mount the volume before it is shared.

@@ -1,5 +1,6 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
+import type { Mesh } from '../../../../../mesh/node/index.ts'
 import { nodeDataCall } from '../../../../cluster/rpc.ts'
 import { whenServed } from '../../../../control/controller-runtime/built-in-crd.ts'
 import type { ControllerFactory } from '../../../../control/controller-runtime/context.ts'
@@ -12,14 +13,20 @@ import { verifySuccessorsCall } from './rpc.ts'
 interface Needs {
   localApi: LocalApi
   holderReports: HolderReports
+  mesh: Mesh
 }
+
+/** The first feature level whose mirrors do not use DRBD. */
+const mirrorLevel = 12
 
 export async function start({
   localApi,
   holderReports,
+  mesh,
 }: Needs): Promise<Started<{ volumeControllers: ControllerFactory[]; branchVolumeControllers: ControllerFactory }>> {
+  const isUpgraded = (): boolean => mesh.consensus.featureLevel >= mirrorLevel
   const branchVolumeControllers = whenServed([replicatedVolumes], async (context) =>
-    (await import('./controllers.ts')).createControllers(context, holderReports),
+    (await import('./controllers.ts')).createControllers(context, holderReports, isUpgraded),
   )
   const check =
     (step: 'dataOnlyOn' | 'unverifiedSuccessors') =>
@@ -30,7 +37,7 @@ export async function start({
         : (await import('./node-removal.ts'))[step](name, volumes, holderReports, onlyMovable)
     }
   return {
-    gives: { volumeControllers: volumeControllers(holderReports), branchVolumeControllers },
+    gives: { volumeControllers: volumeControllers(holderReports, isUpgraded), branchVolumeControllers },
     admin: [handle(nodeDataCall, check('dataOnlyOn')), handle(verifySuccessorsCall, check('unverifiedSuccessors'))],
   }
 }

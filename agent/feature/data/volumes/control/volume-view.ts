@@ -47,6 +47,8 @@ export function writeState(writer: Writer, volume: ReplicatedVolume, status: Vol
 export class VolumeView {
   readonly context: ControlContext
   readonly holders: HolderReports
+  /** False while nodes of release 0.6.0 may run. Their mode `mirrored` means DRBD, and they cannot use a mirror of this release. */
+  readonly isUpgraded: () => boolean
   readonly volumes: Informer<ReplicatedVolume>
   /** For each purged Volume, the last pause between asking its holders. */
   readonly purgeDelays = new Map<string, number>()
@@ -54,7 +56,8 @@ export class VolumeView {
   readonly trashSteps = new Map<string, { trashedAt: string; seconds: number; sinceMs: number }>()
   readonly #pods: Informer<Pod>
 
-  constructor(context: ControlContext, holders: HolderReports) {
+  constructor(context: ControlContext, holders: HolderReports, isUpgraded: () => boolean) {
+    this.isUpgraded = isUpgraded
     this.context = context
     this.holders = holders
     this.volumes = context.informers.indexed(replicatedVolumes, byClaim, (volume) => [claimKeyOf(volume)])
@@ -92,6 +95,7 @@ export class VolumeView {
   /** The room excludes the images of other volumes that are just being created, which the nodes may not have reported yet. */
   nodes(forVolume?: string): Nodes {
     const all = nodesOf(this.context.informers.of(nodes).list(), this.context.clock.nowMs())
+    if (!this.isUpgraded()) for (const node of all.values()) node.modes = node.modes.filter((mode) => mode === 'copied')
     if (forVolume === undefined) return all
     for (const { metadata, spec, status } of this.volumes.list()) {
       if (!status.provisioning || status.trashedAt || metadata?.name === forVolume) continue

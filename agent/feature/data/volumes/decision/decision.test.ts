@@ -49,7 +49,7 @@ test.each([
 
 test('a mirror needs the same network and DRBD, and the copies of one pod stay together', () => {
   const nodes = nodesOf('a1 b1 a2 a3 a4', { a1: { network: 'x' }, a2: { network: 'y' }, a3: { modes: ['copied'] } })
-  expect(place(alone, specOf(1, 'mirrored'), nodes, { freeSlot: 0 })).toMatchObject({
+  expect(place(alone, specOf(1, 'mirrored'), nodes)).toMatchObject({
     mirror: { peer: 'a4', state: 'outdated' },
     copies: ['b1'],
   })
@@ -68,7 +68,7 @@ test('a late flush does not complete a later handover', () => {
 })
 
 test('an outdated mirror needs force, and no force promotes incomplete data', () => {
-  const state: VolumeState = { ...alone, mirror: { peer: 'a2', state: 'outdated', fencings: 1, slot: 0 } }
+  const state: VolumeState = { ...alone, mirror: { peer: 'a2', state: 'outdated', fencings: 1 } }
   expect(promote(state, 'mirrored', { ...report, mirror: { state: 'disconnected' } })).toHaveProperty('refusal')
   expect(promote(state, 'mirrored', { ...report, mirror: { state: 'disconnected' } }, true)).toHaveProperty(
     'state.promotion.forced',
@@ -91,7 +91,7 @@ test('a copy that was away when the primary died is judged by its age', () => {
 })
 
 test('the former primary of a mirror stays its peer until the promotion is accepted', () => {
-  const mirror = { peer: 'a2', state: 'outdated', fencings: 1, slot: 0 } as const
+  const mirror = { peer: 'a2', state: 'outdated', fencings: 1 } as const
   const nodes = nodesOf('a1 a2 a3', { a2: { health: 'dead' } })
   const peerIf = (accepted: boolean) =>
     place({ ...alone, mirror, promotion: { from: 'a2', accepted } }, specOf(0, 'mirrored'), nodes).mirror?.peer

@@ -4,7 +4,7 @@ import { failOver, failoverDueInMs, type Member, promoteSet, type SetOptions, ty
 import type { HolderReport } from './holder-report.ts'
 import { lostPeriod, possibleLossSeconds } from './loss.ts'
 import type { NodeFacts } from './node-facts.ts'
-import { alone, inSync, mirrored, newest, nodesOf, report, specOf } from './test/samples.ts'
+import { alone, inSync, mirrored, newest, nodesOf, outdated, report, specOf } from './test/samples.ts'
 
 type Changes = Record<string, Partial<NodeFacts>>
 const copies = (...reports: Partial<HolderReport>[]): Member => ({
@@ -14,6 +14,8 @@ const copies = (...reports: Partial<HolderReport>[]): Member => ({
 })
 const auto = copies({})
 const manual: Member = { ...auto, spec: { ...auto.spec, policy: { ...auto.spec.policy, failover: 'manual' } } }
+const awaitsMirror: Member = { ...auto, spec: { ...auto.spec, prefersMirror: true } }
+const stored: Member = { ...auto, spec: { ...auto.spec, policy: { ...auto.spec.policy, allowsLoss: undefined } } }
 const mirror: Member = { spec: specOf(0, 'mirrored'), status: mirrored, reports: [inSync] }
 const bound = (member: Member): Member => ({
   ...member,
@@ -35,7 +37,14 @@ test.each<[string, NodeFacts['health'], Member[], number | undefined]>([
   ['manual and auto', 'dead', [manual, auto], undefined],
   ['manual, flushed for a shutdown', 'dead', [stopped(manual, true)], 35_000],
   ['manual, not flushed', 'dead', [stopped(manual, false)], undefined],
-  ['manual', 'out-of-service', [manual], 0],
+  ['manual', 'out-of-service', [manual], undefined],
+  ['manual, mirrored', 'out-of-service', [{ ...mirror, spec: { ...manual.spec, mode: 'mirrored' } }], 0],
+  ['protected', 'dead', [bound(awaitsMirror)], undefined],
+  ['protected', 'out-of-service', [awaitsMirror], undefined],
+  ['protected, flushed', 'dead', [stopped(awaitsMirror, true)], 35_000],
+  ['protected, not flushed', 'dead', [stopped(awaitsMirror, false)], undefined],
+  ['mirrored and protected', 'dead', [mirror, awaitsMirror], undefined],
+  ["release 0.6.0's", 'dead', [stored], undefined],
   ['mirrored', 'dead', [mirror], 0],
   ['mirrored and copied', 'dead', [mirror, auto], 35_000],
   ['bound', 'dead', [bound(auto)], 17_000],
@@ -55,7 +64,20 @@ test.each<[string, Member[], Changes]>([
   ['a2 is not ready', [auto], { a2: { health: 'away' } }],
   ['^the copy on a2 may lack 301 s', [copies({ lagSeconds: 301 })], {}],
   ['^PVC data: the copy on a2 may lack 301 s', [auto, copies({ lagSeconds: 301 })], {}],
-  ['to a2', [copies({ lagSeconds: 301 })], off],
+  ['lack 301 s', [copies({ lagSeconds: 301 })], { a1: { health: 'out-of-service', forMs: 60_000 } }],
+  ['to a2', [stopped(awaitsMirror, true)], {}],
+  ['^a3 may lack acknowledged', [{ ...stopped(awaitsMirror, true), reports: copies({ node: 'a3' }).reports }], {}],
+  [
+    '^a2 may lack acknowledged',
+    [{ ...stopped(awaitsMirror, true), reports: copies({ isUnchecked: true }).reports }],
+    {},
+  ],
+  [
+    '^b1 may lack acknowledged',
+    [{ ...copies({ node: 'b1' }), spec: mirror.spec, status: { ...mirrored, copies: ['b1'] } }],
+    off,
+  ],
+  ['^a2 may lack acknowledged', [{ ...mirror, status: outdated }], off],
   ['to a3', [copies({ lagSeconds: 301 }, { node: 'a3' })], {}],
   ['to a3', [copies({ isDamaged: true }, { node: 'a3' })], {}],
   ['to a3', [copies({ isUnchecked: true }, { node: 'a3' })], {}],

@@ -1,6 +1,12 @@
 /** Whether and where the volumes of one pod fail over. They all go to the same node, or none does. */
 
-import { modeOf, type ReplicatedVolume, siteOwnerOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  acceptsLoss,
+  modeOf,
+  type ReplicatedVolume,
+  siteOwnerOf,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import { fencedAfterVerdictMs } from '../../../../control/object/failover-timing.ts'
 import type { Place } from '../shared/place.ts'
 import type { Loss } from '../shared/promotion.ts'
@@ -37,14 +43,39 @@ export type SetPromotion = { to: string; promoted: Promoted[] } | { refusal: str
 export const awaitsFence = (member: Omit<Member, 'reports'>): boolean =>
   modeOf(member) === 'copied' && siteOwnerOf(member) !== undefined
 
-/** With `failover: manual`, only a handover that the primary has flushed for its shutdown is finished. */
-const movesAutomatically = ({ spec, status: { handover } }: Omit<Member, 'reports'>): boolean =>
-  spec.policy.failover === 'auto' || Boolean(handover?.shutdownOf && handover.flushed)
+/** Why only a person may promote another holder of the volume. */
+export interface Hold {
+  code: 'manual' | 'no-mirror'
+  reason: string
+}
+
+/**
+ * The out-of-service taint says that the primary is off, so it starts a failover that is otherwise manual. It accepts no loss,
+ * because remediation tools set it too.
+ */
+export function holdOn(volume: Omit<Member, 'reports'>, isOutOfService = false): Hold | undefined {
+  const { spec, status } = volume
+  const { flushed, shutdownOf } = status.handover ?? {}
+  const isLossless = flushed || modeOf(volume) === 'mirrored'
+  if (spec.policy.failover === 'manual')
+    return (isLossless && isOutOfService) || (flushed && shutdownOf)
+      ? undefined
+      : { code: 'manual', reason: 'failover is manual' }
+  if (isLossless || acceptsLoss(spec)) return undefined
+  return {
+    code: 'no-mirror',
+    reason: `the PVC ${spec.claim.name} has no mirror, and a copy may lack acknowledged writes`,
+  }
+}
+
+export const holdOnSet = (set: readonly Omit<Member, 'reports'>[], { health }: NodeFacts): Hold | undefined =>
+  set.map((member) => holdOn(member, health === 'out-of-service')).find(Boolean)
 
 /** Milliseconds until automatic failover is due. Undefined if waiting alone will not make it due. */
 export function failoverDueInMs(set: readonly Omit<Member, 'reports'>[], primary: NodeFacts): number | undefined {
+  if (holdOnSet(set, primary)) return undefined
   if (primary.health === 'out-of-service') return 0
-  if (primary.health !== 'dead' || !set.every(movesAutomatically)) return undefined
+  if (primary.health !== 'dead') return undefined
   if (primary.fence === 'complete') return 0
   const delayMs = set.every(siteOwnerOf) ? fencedAfterVerdictMs : copiedFailoverDelayMs
   return set.every((member) => modeOf(member) === 'mirrored') ? 0 : Math.max(0, delayMs - deadForMs(primary))
@@ -75,8 +106,7 @@ export function failOver(
     possibleLossSeconds(member, reportOf(member, node), nodes, nowMs, lastDeliveryMs(others, node))
   const objection: Objection = (member, node, loss) => {
     if (node.health !== 'ready') return `${node.name} is not ready`
-    if (primary.health === 'out-of-service') return undefined
-    if (loss.kind !== 'nothing' && member.spec.policy.failover !== 'auto') return 'failover is manual'
+    if (loss.kind !== 'nothing' && !acceptsLoss(member.spec)) return `${node.name} may lack acknowledged writes`
     const obstacle = loss.kind === 'nothing' ? undefined : obstacleOn?.(node.name)
     if (obstacle?.isCertain) return obstacle.reason
     const inventory = inventoryFor(member)

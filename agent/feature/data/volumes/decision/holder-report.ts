@@ -46,6 +46,10 @@ export interface HolderReport {
     isBehind?: boolean
     /** Of the primary: why the last exchange with the peer failed. It is also the `error`, unless there is a worse one. */
     pairingError?: string
+    /** Of the primary: the regions in which the last weekly check found damage that it could not repair. */
+    damagedRegions?: number
+    /** Of the primary: the regions that this check repaired from the other image. */
+    repairedRegions?: number
   }
   /** Versions that this node wrote while another node was primary. */
   diverged?: { snapshot: string; keptAtMs: number }[]

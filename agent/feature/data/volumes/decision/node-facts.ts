@@ -22,8 +22,6 @@ export interface NodeFacts {
   /** The feature volume-holder does not run there, although the node may be ready. */
   isHolderDown?: boolean
   isCordoned: boolean
-  /** It runs with `--encrypt always`. */
-  alwaysEncrypts?: boolean
   modes: readonly VolumeMode[]
   freeBytes: number
 }

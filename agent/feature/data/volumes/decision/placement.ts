@@ -6,7 +6,7 @@ import {
   type VolumeState,
   wantedCopies,
 } from '../../../../../api/object/volume-kind.ts'
-import { encryptingNode, obstacleOn, withoutMirror } from './mode.ts'
+import { obstacleOn } from './mode.ts'
 import { areNeighbours, bestBy, type NodeFacts, type Nodes, shareNetwork } from './node-facts.ts'
 import { withRetiring } from './primary-change.ts'
 
@@ -19,8 +19,8 @@ type Needs = Pick<VolumeSpec, 'mode' | 'sizeBytes'>
 export interface PlacementOptions {
   /** The holders of another volume of the same pod. They are preferred, because the volumes fail over together. */
   together?: readonly string[] | undefined
-  /** The slot for a new mirror. Without it, none is added. */
-  freeSlot?: number | undefined
+  /** The volume must not get its first mirror now. */
+  staysCopy?: boolean | undefined
   /** The node to which a `mirrored` volume shall be handed over. */
   peer?: string | undefined
 }
@@ -54,10 +54,8 @@ export function place(state: VolumeState, spec: VolumeSpec, nodes: Nodes, option
     return !node.isCordoned && canHold(node, { ...spec, mode: 'copied' })
   })
   const choice = { spec, primary, usable, nodes, ...options }
-  const mirrored = spec.mode === 'mirrored' ? withMirror(state, choice) : withPreferredMirror(state, choice)
-  // The provisioner has no slot. A copy from it would only take the room of the mirror that follows.
-  if (!state.populated && !mirrored.mirror && withPreferredMirror(state, { ...choice, freeSlot: 0 }).mirror)
-    return state
+  const mirrored =
+    spec.mode === 'mirrored' || state.mirror ? withMirror(state, choice) : withPreferredMirror(state, choice)
   const former = [...(state.retiring ?? []), ...held].filter((name) => nodes.has(name))
   return withRetiring({ ...mirrored, copies: chooseCopies(mirrored, choice) }, former)
 }
@@ -74,8 +72,9 @@ function isBadlySpread({ zone }: NodeFacts, isHolder: boolean, others: (NodeFact
   return zone === undefined ? !isHolder : others.some((other) => other?.zone === zone)
 }
 
-function withMirror(state: VolumeState, { primary, usable, together, freeSlot, peer: wanted }: Choice): VolumeState {
-  const { mirror } = state
+/** Chooses the standby. Without a replacement, one that is absent stays until its Node is removed. */
+function withMirror(state: VolumeState, { primary, usable, nodes, together, peer: wanted }: Choice): VolumeState {
+  const { mirror, ...rest } = state
   const able = usable.filter(
     (node) => shareNetwork(primary, node) && (node.name === mirror?.peer || node.modes.includes('mirrored')),
   )
@@ -87,27 +86,25 @@ function withMirror(state: VolumeState, { primary, usable, together, freeSlot, p
     state.copies.includes(node.name),
     -node.freeBytes,
   ])?.name
-  const slot = mirror?.slot ?? freeSlot
-  if (peer === undefined || peer === mirror?.peer || slot === undefined) return state
-  return { ...state, mirror: { peer, state: 'outdated', fencings: mirror ? mirror.fencings + 1 : 0, slot } }
+  // The new epoch makes late steps of the mirror fail, and lets a later mirror count its fencings from zero.
+  if (peer === undefined && mirror?.state === 'outdated' && !nodes.has(mirror.peer))
+    return { ...rest, epoch: state.epoch + 1 }
+  if (peer === undefined || peer === mirror?.peer) return state
+  return { ...state, mirror: { peer, state: 'outdated', fencings: mirror ? mirror.fencings + 1 : 0 } }
 }
 
-/** Gives a `copied` volume the mirror that it prefers, and takes away one that it must not or cannot have. */
+/** Gives a `copied` volume the mirror that it prefers. */
 function withPreferredMirror(state: VolumeState, choice: Choice): VolumeState {
-  const { spec, primary, nodes } = choice
-  const peer = state.mirror?.peer
-  if (!spec.prefersMirror || spec.policy.copies === 0 || encryptingNode(primary, nodes)) return withoutMirror(state)
-  const obstacle = peer ? undefined : obstacleOn(primary, state)
+  const { spec, primary, staysCopy } = choice
+  if (!spec.prefersMirror || spec.policy.copies === 0 || staysCopy) return state
+  const obstacle = obstacleOn(primary, state)
   // Without a copy, nothing is lost by assuming that the primary will be ready.
   if (obstacle && (obstacle.code !== 'pending' || state.copies.length > 0)) return state
   // The mirror goes where the copy is, or where the other volumes of the pod are.
   const wanted = choice.together ?? state.copies
   const near = choice.usable.filter((node) => shareNetwork(primary, node))
-  const settled = near.filter(({ name }) => !peer && wanted.includes(name))
-  const usable = (settled.length > 0 ? settled : near).filter(
-    (node) => node.name === peer || (canHold(node, spec) && !obstacleOn(node, state)),
-  )
-  if (usable.length === 0) return near.length > 0 || !nodes.has(peer ?? '') ? withoutMirror(state) : state
+  const settled = near.filter(({ name }) => wanted.includes(name))
+  const usable = (settled.length > 0 ? settled : near).filter((node) => canHold(node, spec) && !obstacleOn(node, state))
   const { mirrorReadiness: _, ...next } = withMirror(state, { ...choice, usable })
   return next.mirror ? next : state
 }

@@ -4,7 +4,7 @@ import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import type { Node } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { nodesOf } from '../control/node-view.ts'
-import { failOver, failoverDueInMs } from '../decision/failover.ts'
+import { failOver, failoverDueInMs, type Hold, holdOnSet } from '../decision/failover.ts'
 import type { HolderReport } from '../decision/holder-report.ts'
 
 export interface ReportedVolume extends ReplicatedVolume {
@@ -14,7 +14,7 @@ export interface ReportedVolume extends ReplicatedVolume {
 
 /** `delayMs` counts from the verdict `dead`. With `isStale`, it includes a wait for the primary's return. */
 export type FailoverForecast =
-  { to: string; delayMs: number; lossSeconds: number; isStale: boolean } | { refusal: string; isManual?: boolean }
+  { to: string; delayMs: number; lossSeconds: number; isStale: boolean } | { refusal: string; hold?: Hold['code'] }
 
 /**
  * @param set the volumes of one pod
@@ -30,8 +30,9 @@ export function forecastFailover(
   // The replicas stay in contact with the primary until it dies.
   for (const node of nodes.values()) node.forMs = Number.POSITIVE_INFINITY
   const primary = Object.assign(nodes.get(nameOf(dead))!, { health: 'dead' as const, forMs: 0 })
-  const delayMs = failoverDueInMs(set, primary)
-  if (delayMs === undefined) return { refusal: 'failover is manual', isManual: true }
+  const hold = holdOnSet(set, primary)
+  if (hold) return { refusal: hold.reason, hold: hold.code }
+  const delayMs = failoverDueInMs(set, primary)!
   primary.forMs = delayMs
   const members = set.map((volume) => ({
     ...volume,

@@ -10,10 +10,10 @@ import {
 import type { Node, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { classOn, withMirrorPreference } from '../control/classes.ts'
+import { withMirrorPreference } from '../control/classes.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { sizeText, volumeFor } from '../control/objects.ts'
-import { readClass } from '../control/parameters.ts'
+import { prefersMirror, readClass } from '../control/parameters.ts'
 import type { HolderReport } from '../decision/holder-report.ts'
 import { type MirrorObstacle, whyNotMirrored } from '../decision/mode.ts'
 import type { Nodes } from '../decision/node-facts.ts'
@@ -24,7 +24,7 @@ export type PlannedVolume = ReportedVolume | { refusal: string }
 
 /** Plans the volumes of one site in turn, so that each gets only the space that the earlier ones leave. */
 export class ProtectionPlanner {
-  /** False before the cluster's first replicated volume. The plan then assumes `copied` and enough space. */
+  /** False before the cluster's first replicated volume. The plan then assumes that every server can hold a mirror. */
   readonly knowsSupport: boolean
   readonly #nodes: Nodes
 
@@ -36,12 +36,16 @@ export class ProtectionPlanner {
     this.#nodes = nodesOf(servers, nowMs)
     const unknown = servers.filter(({ metadata }) => !metadata?.annotations?.[volumeSupportAnnotation])
     for (const node of unknown)
-      Object.assign(this.#nodes.get(nameOf(node))!, { modes: ['copied'], freeBytes: Number.MAX_SAFE_INTEGER })
+      Object.assign(this.#nodes.get(nameOf(node))!, {
+        modes: ['copied', 'mirrored'],
+        freeBytes: Number.MAX_SAFE_INTEGER,
+      })
     this.knowsSupport = unknown.length === 0
   }
 
   converted(claim: PersistentVolumeClaim, primary: string): PlannedVolume {
-    const volume = volumeFor(claim, classOn(this.storageClass, primary, this.#nodes), claim.spec!.volumeName!, primary)
+    const fixed = volumeFor(claim, this.storageClass, claim.spec!.volumeName!, primary)
+    const volume = prefersMirror(this.storageClass) ? withMirrorPreference(fixed) : fixed
     const node = this.#nodes.get(primary)
     if (!node) return { refusal: `its node is not a full peer of the site` }
     if (!canHold(node, volume.spec)) return { refusal: `${primary} must ${requirements(volume)}` }
@@ -64,19 +68,19 @@ export class ProtectionPlanner {
   /** What a `copied` volume becomes once its pods have restarted, or why it stays a copy. */
   mirrored(volume: ReplicatedVolume): ReportedVolume | MirrorObstacle {
     const obstacle = whyNotMirrored(volume.status, this.#nodes)
-    if (obstacle && !['pending', 'in-use', 'failed'].includes(obstacle.code)) return obstacle
+    if (obstacle && obstacle.code !== 'pending') return obstacle
     const mirrorReadiness = Object.fromEntries(holdersOf(volume.status).map((name) => [name, 'ready' as const]))
     const planned = this.#replicated(withMirrorPreference({ ...volume, status: { ...volume.status, mirrorReadiness } }))
     if (!('refusal' in planned) && planned.status.mirror) return planned
     return {
       code: 'no-room',
-      reason: `the server with its copy must have DRBD, and ${sizeText(imageBytesFor(volume.spec.sizeBytes))} free`,
+      reason: `the server with its copy must support mirrors (see skein check), and have ${sizeText(imageBytesFor(volume.spec.sizeBytes))} free`,
     }
   }
 
   #replicated(volume: ReplicatedVolume): PlannedVolume {
     const { spec } = volume
-    const status = { ...place(volume.status, spec, this.#nodes, { freeSlot: 0 }), populated: true }
+    const status = { ...place(volume.status, spec, this.#nodes), populated: true }
     if (status.mirror) status.mirror = { ...status.mirror, state: 'current' }
     const replica = this.#nodes.get(
       (modeOf({ spec, status }) === 'mirrored' ? status.mirror?.peer : status.copies[0]) ?? '',

@@ -21,7 +21,7 @@ const volumeWith = (status: Partial<VolumeState>): ReplicatedVolume => ({
   status: { epoch: 1, primary: 'a', copies: ['b'], populated: true, ...status },
 })
 const primary: HolderReport = { volume: 'pv', node: 'a', role: 'primary', epoch: 1, capacityBytes: 100, usedBytes: 90 }
-const mirror = { peer: 'c', state: 'current', fencings: 0, slot: 0 } as const
+const mirror = { peer: 'c', state: 'current', fencings: 0 } as const
 /** A node's name is its verdict. */
 const nodeOf = (name: string) => ({ metadata: { annotations: { [verdictAnnotation]: name } } })
 
@@ -38,6 +38,8 @@ test.each<[string, Partial<VolumeState>, Partial<HolderReport>]>([
   ['volume-copy-stale', {}, { copies: [{ node: 'b', error: 'no room' }] }],
   ['volume-mirror-degraded', { mirror: { ...mirror, state: 'outdated' } }, {}],
   ['volume-mirror-frozen', { mirror }, { mirror: { state: 'frozen' } }],
+  ['volume-mirror-damaged', { mirror }, { mirror: { state: 'in-sync', damagedRegions: 1, repairedRegions: 0 } }],
+  ['volume-mirror-repaired', { mirror }, { mirror: { state: 'in-sync', damagedRegions: 0, repairedRegions: 2 } }],
   ['volume-image-missing', {}, { missing: true, error: 'missing' }],
   ['volume-image-failed', {}, { error: 'no room' }],
   ['volume-diverged', {}, { diverged: [{ snapshot: 'diverged-1', keptAtMs: 0 }] }],
@@ -77,7 +79,7 @@ test('the primary exports the lag of complete copies', () => {
 
 test("the lag grows while the primary's agent hangs, and stops when its host is off", () => {
   const volume = withOwner(volumeWith({}), { site: 'shop', generation: 1, version: 1 })
-  volume.spec.policy = { ...volume.spec.policy, failover: 'auto' }
+  volume.spec.policy = { ...volume.spec.policy, failover: 'auto', allowsLoss: true }
   const newest = { epoch: 1, sequence: 1, takenAtMs: 0 }
   const textAfter = (offMs: number) => {
     const dead = { [verdictAnnotation]: 'dead', [verdictTimeAnnotation]: new Date(1e6).toISOString() }
@@ -99,16 +101,32 @@ test("the lag grows while the primary's agent hangs, and stops when its host is 
   expect(textAfter(200_000)).toMatch(/100s behind.*accept a loss with skein volumes promote/)
 })
 
-test.each<[number, string[], number | undefined]>([
-  [0, ['copied'], undefined],
-  [1, ['copied'], 0],
-  [1, ['copied', 'mirrored'], undefined],
-])('a protected copy has %d warnings with the modes %j and the former mirror slot %p', (count, modes, mirrorSlot) => {
-  const volume = volumeWith({ mirrorReadiness: { a: 'in-use' } })
-  Object.assign(volume.spec, { prefersMirror: true, mirrorSlot })
+function protectedWith(status: Partial<VolumeState>): ReplicatedVolume {
+  const { spec, ...volume } = volumeWith(status)
+  return {
+    ...volume,
+    spec: { ...spec, mode: 'copied', prefersMirror: true, policy: { ...spec.policy, failover: 'auto' } },
+  }
+}
+
+test.each([
+  [['copied'], 'needs FUSE and a confirmed upgrade'],
+  [['copied', 'mirrored'], "Job's pod"],
+])('a protected copy on servers with the modes %j is a risk', (modes, reason) => {
   const annotations = { 'skein.local/volume-support': JSON.stringify({ modes, freeBytes: 0 }) }
-  const warnings = nodeWarnings([volume], [], (name) => ({ metadata: { name, annotations } }))
-  expect(warnings.map(({ code }) => code)).toEqual(Array(count).fill('volume-not-mirrored'))
+  const volume = protectedWith({ mirrorReadiness: { a: 'in-use' } })
+  expect(nodeWarnings([volume], [], (name) => ({ metadata: { name, annotations } }))).toMatchObject([
+    { code: 'volume-not-mirrored', text: expect.stringContaining(reason) },
+  ])
+})
+
+test.each<[string, Partial<VolumeState>, RegExp]>([
+  ['copy', {}, /promote shop\/data$/],
+  ['outdated mirror', { mirror: { ...mirror, state: 'outdated' } }, /promote shop\/data --force$/],
+])('a volume that waits with its %s says why, and what a person can do', (replica, status, remedy) => {
+  const [warning] = volumeWarnings(protectedWith({ ...status, primary: 'dead' }), [], nodeOf)
+  expect(warning?.text).toContain(`its ${replica} may lack acknowledged writes`)
+  expect(warning?.remedy).toMatch(remedy)
 })
 
 test('a fenced primary that answers ARP is dead only for a bound volume', () => {
@@ -123,7 +141,7 @@ test('a fenced primary that answers ARP is dead only for a bound volume', () => 
 
 test.each([false, true])('the advice to wait ends with the fence (complete: %p)', (isComplete) => {
   const volume = withOwner(volumeWith({}), { site: 'shop', generation: 1, version: 1 })
-  volume.spec.policy = { ...volume.spec.policy, failover: 'auto' }
+  volume.spec.policy = { ...volume.spec.policy, failover: 'auto', allowsLoss: true }
   const annotations = { [fenceAnnotation]: formatFenceMark({ id: '1', isComplete, atMs: 0 }) }
   const [warning] = volumeWarnings(volume, [], (name) => (name === 'a' ? { metadata: { annotations } } : {}), 1000)
   expect(warning!.remedy).toContain(isComplete ? 'skein volumes promote' : 'wait a minute')

@@ -2,6 +2,7 @@
 
 import { singleServerAnnotation, verdictOf } from '../../../../../api/object/site.ts'
 import {
+  acceptsLoss,
   holdersOf,
   modeOf,
   type ReplicatedVolume,
@@ -14,6 +15,7 @@ import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { nodesOf } from '../control/node-view.ts'
+import { holdOn } from '../decision/failover.ts'
 import { isStale } from '../decision/loss.ts'
 import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
@@ -72,7 +74,10 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     const isRecent = nowMs - (failureTimeMs(primary) ?? 0) < 2 * fencedAfterMs
     // A failover follows a complete fence immediately, unless it is refused or delayed.
     const stage = isRecent && !fenceMarkOf(primary)?.isComplete ? 'due' : 'overdue'
-    yield warn.volumePrimaryDead(pvc, status.primary, holdersOf(status).length > 1, siteFailsOver ? stage : undefined)
+    const hasReplica = holdersOf(status).length > 1
+    const awaitsPerson = status.mirror ? status.mirror.state === 'outdated' : holdOn(volume)?.code === 'no-mirror'
+    const failover = awaitsPerson ? (status.mirror ? 'outdated' : 'no-mirror') : siteFailsOver ? stage : undefined
+    yield warn.volumePrimaryDead(pvc, status.primary, hasReplica, failover)
   }
   if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return
   // The copy of an idle volume never falls behind, so a dead holder has to count here.
@@ -86,12 +91,14 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     )
   if (modeOf(volume) === 'mirrored' && status.mirror?.state !== 'current')
     yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
-  if (!spec.prefersMirror) return
+  // Without any copy, the warning above says so.
+  if (modeOf(volume) === 'mirrored' || spec.policy.failover !== 'auto' || acceptsLoss(spec) || length === 0) return
   const holders = holdersOf(status).flatMap((name) => nodeOf(name) ?? [])
-  const obstacle = whyNotMirrored(status, nodesOf(holders, nowMs))
-  if (!obstacle || ['pending', 'no-peer', 'encrypted'].includes(obstacle.code)) return
-  // Servers that never had DRBD are a supported setup, about which skein check advises.
-  if (obstacle.code !== 'no-drbd' || spec.mirrorSlot !== undefined) yield warn.volumeNotMirrored(pvc, obstacle.reason)
+  const reason = spec.prefersMirror
+    ? (whyNotMirrored(status, nodesOf(holders, nowMs))?.reason ??
+      'it waits for its mirror, or for those of the other PVCs of its pod')
+    : `its Volume does not prefer a mirror; ${spec.prefersMirror === false ? 'set spec.prefersMirror to true' : 'confirm a pending upgrade, and run skein protect'}`
+  yield warn.volumeNotMirrored(pvc, reason)
 }
 
 function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: NodeLookup): Warning[] {
@@ -105,6 +112,9 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: 
   else if (error) found.push(warn.volumeImageFailed(pvc, node, error, failedPeer))
   if (mirror?.state === 'frozen') found.push(warn.volumeMirrorFrozen(pvc, node))
   if (mirror?.state === 'split-brain') found.push(warn.volumeSplitBrain(pvc))
+  if (mirror?.damagedRegions) found.push(warn.volumeMirrorDamaged(pvc, mirror.damagedRegions))
+  if (mirror?.repairedRegions)
+    found.push(warn.volumeMirrorRepaired(pvc, mirror.repairedRegions, holdersOf(volume.status).slice(0, 2)))
   if (report.diverged?.length) found.push(warn.volumeDiverged(pvc, node))
   const mayRun = report.primaryQuietMs === 0 && !isFenced(volume, nodeOf(volume.status.primary))
   if (mayRun && isStale(volume, (report.currentAgoMs ?? 0) / 1000))

@@ -1,5 +1,11 @@
 /** Combines the stored objects with what the nodes have reported. Pure. */
-import { holdersOf, modeOf, type ReplicatedVolume, wantedCopies } from '../../../../../api/object/volume-kind.ts'
+import {
+  acceptsLoss,
+  holdersOf,
+  modeOf,
+  type ReplicatedVolume,
+  wantedCopies,
+} from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
 import { nodesOf } from '../control/node-view.ts'
@@ -11,7 +17,10 @@ import type { HolderReport } from '../holder/report.ts'
 import type { VolumeListing } from '../listing.ts'
 import type { CopySummary, DeletedSummary, VolumeSummary } from '../shared/summary.ts'
 import { type NodeLookup, volumeWarnings } from './health.ts'
-import { volumeNearlyFull, volumeWritesLost } from './warnings.ts'
+import { volumeMirrorRepaired, volumeNearlyFull, volumeWritesLost } from './warnings.ts'
+
+/** These warnings tell what has happened, and not the present state. */
+const pastCodes: string[] = [volumeWritesLost.kind.code, volumeMirrorRepaired.kind.code]
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
@@ -59,7 +68,7 @@ function notMirroredReason(status: ReplicatedVolume['status'], holders: Nodes): 
   if (obstacle?.code !== 'no-peer') return obstacle?.reason
   const primary = holders.get(status.primary)
   const own = primary && obstacleOn(primary, status)
-  return own?.code === 'no-drbd' ? own.reason : 'it has no copy on a second server of its network'
+  return own?.code === 'unsupported' ? own.reason : 'it has no copy on a second server of its network'
 }
 
 export function summarizeReplicated(
@@ -80,7 +89,7 @@ export function summarizeReplicated(
     if (!stored) return 'retained'
     if (!primary) return 'unknown'
     if (status.handover) return 'moving'
-    return warnings.some(({ code }) => code !== volumeWritesLost.kind.code) ? 'degraded' : 'ready'
+    return warnings.some(({ code }) => !pastCodes.includes(code)) ? 'degraded' : 'ready'
   }
   const nodes = nodesOf(
     holdersOf(status).flatMap((name) => nodeOf(name) ?? []),
@@ -105,7 +114,7 @@ export function summarizeReplicated(
     movingTo: status.handover?.to,
     shared: spec.share && true,
     epoch: status.epoch,
-    policy: { ...spec.policy, copies: wantedCopies(volume) },
+    policy: { ...spec.policy, copies: wantedCopies(volume), allowsLoss: acceptsLoss(spec) },
     notMirrored: spec.prefersMirror ? notMirroredReason(status, nodes) : undefined,
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,

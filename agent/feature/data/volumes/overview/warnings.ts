@@ -4,6 +4,8 @@ import { lossWarningId } from '../decision/loss-record.ts'
 import { enlargement, type Fullness } from '../shared/fullness.ts'
 import { periodText } from '../shared/text.ts'
 
+const regionsText = (count: number): string => `${count} region${count === 1 ? '' : 's'}`
+
 export const volumeWithoutCopy = defineWarning(
   {
     code: 'volume-without-copy',
@@ -68,13 +70,47 @@ export const volumeNotMirrored = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
-    summary: 'A protected volume has only a copy, although both servers have DRBD or the volume had a mirror before.',
-    remedy: 'Correct the stated cause, and run skein protect NAMESPACE.',
+    plural: 'PVCs have no mirror',
+    summary:
+      'A protected volume has only a copy, which may lack acknowledged writes. If its primary dies, it waits for that server or for skein volumes promote.',
+    remedy: 'Correct the stated cause. The volume then gets its mirror automatically.',
   },
   (pvc: string, reason: string) => ({
     object: pvc,
-    values: { NAMESPACE: pvc.split('/')[0]! },
-    text: `the PVC ${pvc} has no mirror, so a failover would lose its last writes: ${reason}`,
+    text: `the PVC ${pvc} cannot fail over, because it has no mirror: ${reason}`,
+  }),
+)
+
+export const volumeMirrorDamaged = defineWarning(
+  {
+    code: 'volume-mirror-damaged',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    summary:
+      "The weekly check of a mirror found regions that differ or cannot be read, and could not tell which server's image is intact.",
+    remedy:
+      "Check both servers' disks, and verify the data with the application's own tools. If it is damaged, see skein volumes restore.",
+  },
+  (pvc: string, count: number) => ({
+    object: pvc,
+    text: `the PVC ${pvc} has ${regionsText(count)} with damage that its mirror could not repair`,
+  }),
+)
+
+export const volumeMirrorRepaired = defineWarning(
+  {
+    code: 'volume-mirror-repaired',
+    part: 'risk',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: [],
+    summary: 'The weekly check of a mirror repaired damaged blocks from the other server. A disk may be failing.',
+    remedy: "Check both servers' disks with smartctl and dmesg. The warning ends with a check that finds no damage.",
+  },
+  (pvc: string, count: number, nodes: readonly string[]) => ({
+    object: pvc,
+    text: `the mirror of the PVC ${pvc} has repaired ${regionsText(count)}, so a disk of ${nodes.join(' or ')} may be failing`,
   }),
 )
 
@@ -122,16 +158,25 @@ export const volumePrimaryDead = defineWarning(
     summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
-  (pvc: string, node: string, hasCopy: boolean, siteFailover?: 'due' | 'overdue') => ({
-    object: pvc,
-    text: `the PVC ${pvc} is unavailable, because its primary ${node} is down`,
-    remedy:
-      hasCopy && siteFailover
-        ? siteFailover === 'due'
-          ? `wait a minute for the failover, or start ${node}`
-          : `see what delays the failover with skein why pvc/${pvc.split('/')[1]} -n ${pvc.split('/')[0]}. Start ${node}, or accept a loss with skein volumes promote ${pvc}`
-        : `start ${node}, or ${hasCopy ? `run skein volumes promote ${pvc}` : 'restore a backup'}`,
-  }),
+  (pvc: string, node: string, hasCopy: boolean, failover?: 'due' | 'overdue' | 'no-mirror' | 'outdated') => {
+    const [namespace, name] = pvc.split('/')
+    const promote = `skein volumes promote ${pvc}`
+    const remedies = {
+      due: `wait a minute for the failover, or start ${node}`,
+      overdue: `see what delays the failover with skein why pvc/${name} -n ${namespace}. Start ${node}, or accept a loss with ${promote}`,
+      'no-mirror': `start ${node}, which loses nothing, or accept a loss with ${promote}`,
+      outdated: `start ${node}, which loses nothing, or accept a loss with ${promote} --force`,
+    }
+    const replica = hasCopy && { 'no-mirror': 'copy', outdated: 'outdated mirror' }[failover as string]
+    return {
+      object: pvc,
+      text: `the PVC ${pvc} is unavailable, because its primary ${node} is down${replica ? ` and its ${replica} may lack acknowledged writes` : ''}`,
+      remedy:
+        hasCopy && failover
+          ? remedies[failover]
+          : `start ${node}, or ${hasCopy ? `run ${promote}` : 'restore a backup'}`,
+    }
+  },
 )
 
 export const volumePrimaryUnresponsive = defineWarning(

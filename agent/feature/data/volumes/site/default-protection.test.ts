@@ -50,7 +50,7 @@ test('a default PVC waits for the first server, and misses its replica only once
     expect(await warnings()).toEqual(['volume-without-copy'])
   }
   await publish('node-1', ['copied'])
-  expect([(await scene.volume()).status.copies, await warnings()]).toEqual([['node-1'], []])
+  expect([(await scene.volume()).status.copies, await warnings()]).toEqual([['node-1'], ['volume-not-mirrored']])
 })
 
 test.each<[string[], string]>([

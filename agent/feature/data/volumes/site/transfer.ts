@@ -23,12 +23,9 @@ export interface Placing {
 /** More epochs than a site can have used without main's knowledge. */
 const unseenEpochs = 2 ** 20
 
-/** Main creates and deletes volumes, and chooses the mirror's slot, which is unique in the cluster. */
-const isInService = ({ spec, status }: ReplicatedVolume): boolean =>
-  status.populated === true &&
-  !status.provisioning &&
-  !status.trashedAt &&
-  (spec.mode === 'copied' || status.mirror !== undefined)
+/** Main creates and deletes volumes. */
+const isInService = ({ status }: ReplicatedVolume): boolean =>
+  status.populated === true && !status.provisioning && !status.trashedAt
 
 /**
  * What a server of the site does next.

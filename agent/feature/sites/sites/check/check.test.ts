@@ -187,7 +187,7 @@ test.each([
       primary: 'b',
       populated: true,
       copies: [],
-      mirror: { peer: 'a', state: 'current' as const, fencings: 0, slot: 0 },
+      mirror: { peer: 'a', state: 'current' as const, fencings: 0 },
     },
     reports: [
       {

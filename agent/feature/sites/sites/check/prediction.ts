@@ -52,6 +52,15 @@ export const subjectOf = ({ kind, namespace, name }: Workload): string => `${kin
 
 export const stops = (code: keyof typeof remedies, reason: string): Outcome => ({ outcome: 'stops', code, reason })
 
+/** @param pvcs The names of the PVCs that would have to fail over together. */
+export function withoutFailover(
+  pvcs: string,
+  { refusal, hold }: { refusal: string; hold?: 'manual' | 'no-mirror' },
+): Outcome {
+  if (hold === 'no-mirror') return stops(hold, `it does not fail over, because ${refusal}`)
+  return stops(hold ? 'pvc' : 'no-replica', `the PVC ${pvcs} does not fail over: ${refusal}`)
+}
+
 const badness: Outcome['outcome'][] = ['continues', 'recovers', 'unknown', 'stops']
 
 /** `outcomes` must not be empty. */

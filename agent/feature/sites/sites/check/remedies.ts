@@ -7,6 +7,7 @@ export const remedies = {
   pvc: 'Run skein protect NAMESPACE, or replicate the data in the application.',
   statefulset: 'Run skein protect NAMESPACE, or run a replica on each server.',
   'no-replica': 'See skein volumes list -n NAMESPACE.',
+  'no-mirror': 'Run skein volumes list -n NAMESPACE, and correct what keeps the PVC from getting its mirror.',
   'not-bound': 'Run skein protect NAMESPACE.',
   'no-site-log': "Resolve the site's incidents in skein health first. Then see skein status on its servers.",
   'no-third-vote':

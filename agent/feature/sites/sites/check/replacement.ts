@@ -16,7 +16,7 @@ import { awaitsFence, forecastFailover, type ReportedVolume } from '../../../dat
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { nodeNamed, pinsItsNode, unsharedStorageOf, workloadOf } from './facts.ts'
 import { fenceObstacle, fenceRecoveryMs, isResetFor } from './fence-time.ts'
-import { type Outcome, stops } from './prediction.ts'
+import { type Outcome, stops, withoutFailover } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
 
 /** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
@@ -85,13 +85,13 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   const forecast = forecastFailover(set, dead, allowed, facts.nowMs)
   if ('refusal' in forecast) {
     const names = set.map(({ spec }) => spec.claim.name).join(', ')
-    return stops(forecast.isManual ? 'pvc' : 'no-replica', `the PVC ${names} does not fail over: ${forecast.refusal}`)
+    return withoutFailover(names, forecast)
   }
   let volumesDelayMs = forecast.delayMs
   for (const other of set.some(awaitsFence) ? setsBeside(pod, dead, scenario) : []) {
     const held = forecastFailover(other.set, dead, other.allowed, facts.nowMs)
     if (!('refusal' in held)) volumesDelayMs = Math.max(volumesDelayMs, held.delayMs)
-    else if (!held.isManual)
+    else if (!held.hold)
       return stops('no-replica', `it fails over only with the PVC ${other.set[0]!.spec.claim.name}: ${held.refusal}`)
   }
   const isFast = facts.failover.isEnabled || facts.namespaces.values().some(isAutonomous)

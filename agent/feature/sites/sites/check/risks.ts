@@ -114,7 +114,10 @@ export function siteRisks(report: SiteReport, isComplete: boolean): RiskFindings
     ...nodeFailure.map((one) => ({ ...one, failure: `a server of ${site} dies` })),
     ...cut.map((one) => ({ ...one, failure: `${site} is cut off` })),
     ...nodeFailureDuringCut.map((one) => ({ ...one, failure: `a server dies while ${site} is cut off` })),
-  ].filter((one) => one.severity === 'problem' && one.code !== 'not-ready' && !isListed(one))
+  ]
+    .filter((one) => one.severity === 'problem' && one.code !== 'not-ready' && !isListed(one))
+    // The warning volume-not-mirrored names the cause.
+    .filter(({ code }) => code !== 'no-mirror')
   // Accepting one workload's unreplicated data must not hide another's.
   const groupOf = ({ code, subject }: Finding): string =>
     [site, code, ...(code === 'pvc' ? subject.split(' ') : [])].join('/')

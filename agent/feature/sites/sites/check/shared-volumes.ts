@@ -6,7 +6,7 @@ import { forecastFailover, type ReportedVolume } from '../../../data/volumes/ind
 import { controllerObstacle, quorumObstacle, usesSiteLog, withoutSurvivors } from './authority.ts'
 import { type ClusterFacts, nodeNamed, storageOf } from './facts.ts'
 import { fenceObstacle } from './fence-time.ts'
-import { type Outcome, stops } from './prediction.ts'
+import { type Outcome, withoutFailover } from './prediction.ts'
 import { recoversAfter } from './replacement.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -31,11 +31,7 @@ export function shareOutcomes(pod: Pod, scenario: Scenario): Outcome[] {
       (isGuarded ? fenceObstacle(scenario) : undefined)
     if (obstacle) return obstacle
     const forecast = forecastFailover([volume], nodeNamed(facts, failure.node), survivors, facts.nowMs)
-    if ('refusal' in forecast)
-      return stops(
-        forecast.isManual ? 'pvc' : 'no-replica',
-        `the PVC ${claim.name} does not fail over: ${forecast.refusal}`,
-      )
+    if ('refusal' in forecast) return withoutFailover(claim.name, forecast)
     const { to, delayMs, lossSeconds, isStale } = forecast
     return {
       ...(isStale &&

@@ -10,7 +10,7 @@ export function reportText(report: SiteReport): string {
     ...(report.nodes ?? []).flatMap(({ name, status }) => statusLines(`  ${name}`, status)),
     ...costLines(predictions),
     ...(thirdVote ? voteLines(thirdVote) : []),
-    ...(standby ? standbyLines(standby) : []),
+    ...(standby ? standbyLines(standby, nodeFailure) : []),
     ...section('If it is cut off', cut),
     ...section('If a node dies', nodeFailure),
     ...(nodeFailureDuringCut.length > 0 ? section('If a node dies during a cut', nodeFailureDuringCut) : []),
@@ -59,9 +59,10 @@ function voteLines({ kind, survivesDeathOf, survivesDeathDuringCutOf, allowsTwoW
   ]
 }
 
-function standbyLines(gaps: readonly StandbyGap[]): string[] {
+function standbyLines(gaps: readonly StandbyGap[], nodeFailure: readonly Finding[]): string[] {
+  const ready = nodeFailure.some(({ code }) => code === 'no-mirror') ? 'ready only for a graceful shutdown' : 'ready'
   const lines = gaps.map(({ node, subject, text }) => `    If ${node} stops: ${subject}: ${text}`)
-  return [`  Standby: ${gaps.length === 0 ? 'ready' : 'not ready'}`, ...lines]
+  return [`  Standby: ${gaps.length === 0 ? ready : 'not ready'}`, ...lines]
 }
 
 function section(title: string, findings: readonly Finding[]): string[] {

@@ -8,14 +8,14 @@ import type { ClusterFacts } from '../check/facts.ts'
 export interface MirrorPlan {
   /** The volume as a mirror, if that is to be awaited. */
   mirrored?: ReportedVolume
-  /** Set if the volume needs a new `mirrorRequest`. */
+  /** Set if the volume does not prefer a mirror yet. */
   step?: string
   note?: string
 }
 
 /**
  * @param planned the volume with its replica and automatic failover
- * @param obstacle what keeps the cluster or the pod's other volumes from changing modes
+ * @param obstacle what keeps the pod's other volumes from getting mirrors
  */
 export function planMirror(
   volume: ReplicatedVolume,
@@ -23,18 +23,17 @@ export function planMirror(
   planner: ProtectionPlanner,
   obstacle: string | undefined,
 ): MirrorPlan {
-  const { spec, status } = volume
+  const { spec } = volume
   if (modeOf(volume) === 'mirrored' || spec.prefersMirror === false) return {}
-  const stays = (reason: string): string => `The PVC ${spec.claim.name} has a copy instead of a mirror: ${reason}.`
+  const { name } = spec.claim
+  const stays = (reason: string): string => `The PVC ${name} has a copy instead of a mirror: ${reason}.`
   const mirrored = planner.mirrored(planned)
-  if ('reason' in mirrored) return { note: stays(mirrored.reason) }
-  if (obstacle) return { note: stays(obstacle) }
-  if (spec.prefersMirror && spec.mirrorRequest !== status.observedMirrorRequest) return { mirrored }
-  const step = `turn the copy of the PVC ${spec.claim.name} into a mirror on ${mirrored.status.mirror!.peer}, which may restart its pods once; it cannot fail over until the mirror is current`
-  // A new request clears these reports, so they are the outcome of the last attempt, and waiting would not help.
-  const reports = Object.values(status.mirrorReadiness ?? {})
-  if (reports.includes('failed')) return { step, note: stays('the last attempt failed; see the events of the PVC') }
-  return { mirrored, step }
+  const where = 'reason' in mirrored ? 'as soon as its servers allow that' : `on ${mirrored.status.mirror!.peer}`
+  const step = spec.prefersMirror
+    ? undefined
+    : `turn the copy of the PVC ${name} into a mirror ${where}, which restarts its pods once; it cannot fail over until the mirror is current`
+  if ('reason' in mirrored) return { step, note: stays(mirrored.reason) }
+  return obstacle ? { step, note: stays(obstacle) } : { mirrored, step }
 }
 
 /** The copies of a pod become mirrors only if all of them can. */

@@ -13,7 +13,7 @@ import { summarize } from '../summary.ts'
 import { remainderOf } from './outcome.ts'
 import { planProtection, siteFor } from './plan.ts'
 
-const node = (name: string, site = 'shop', modes = ['copied'], gibibytes = 15): Node => ({
+const node = (name: string, site = 'shop', modes = ['copied', 'mirrored'], gibibytes = 15): Node => ({
   metadata: {
     name,
     labels: { [siteLabel]: site, 'kubernetes.io/hostname': name },
@@ -27,7 +27,7 @@ const node = (name: string, site = 'shop', modes = ['copied'], gibibytes = 15): 
   },
 })
 const [a, b, office] = [node('a'), node('b'), node('o', 'office')]
-const mirroring = [...['a', 'b'].map((name) => node(name, 'shop', ['copied', 'mirrored'])), office]
+const withoutFuse = [...['a', 'b'].map((name) => node(name, 'shop', ['copied'])), office]
 const database: Pod = {
   metadata: {
     name: 'db-0',
@@ -65,9 +65,11 @@ const before: ClusterFacts = {
   siteLogs: new Map(),
   nowMs: 1e12,
 }
-function plan(changes: Partial<ClusterFacts> = {}) {
+const protectedClass = builtInClasses.at(-1)!
+const lossyClass = { ...protectedClass, metadata: { name: 'lossy' } }
+function plan(changes: Partial<ClusterFacts> = {}, storageClass = protectedClass) {
   const facts = { ...before, ...changes }
-  return planProtection('app', siteFor('app', undefined, facts), builtInClasses.at(-1)!, facts)
+  return planProtection('app', siteFor('app', undefined, facts), storageClass, facts)
 }
 const check = (facts: ClusterFacts) => checkSite(summarize(facts.nodes, [], facts.voters).at(-1)!, facts)
 /** For a cut, each node's death, and each death during a cut: `-`, SECONDS/LOSS, or the code of a stop. */
@@ -88,34 +90,47 @@ test.each<[string, Partial<ClusterFacts>, string]>([
   ['a remote witness', witness('192.168.1.9'), '- - 35/10 - no-third-vote'],
   ['a witness on the standby', witness('192.168.2.97'), '- no-third-vote 35/10 no-third-vote 35/10'],
   ['a third server', { nodes: [a, b, node('c'), office] }, '- - 45/10 - - 45/10 -'],
-  ['DRBD', { nodes: mirroring }, '- 20/0 23/0 20/0 no-third-vote'],
   ['a cluster of two', { nodes: [a, b], voters: ['b'] }, '- - no-third-vote - no-third-vote'],
   [
     'a cluster of two and a witness',
     { nodes: [a, b], voters: ['a', 'b'], ...witness('192.168.2.9') },
     '- - 35/10 - 35/10',
   ],
-])('the cost of each failure with %s', (_name, changes, expected) => {
-  expect(outcomes(plan(changes).after)).toBe(expected)
+])('the cost of each failure for a copy with automatic failover, and %s', (_name, changes, expected) => {
+  expect(outcomes(plan(changes, lossyClass).after)).toBe(expected)
+})
+
+test('the cost of each failure for a protected volume', () => {
+  expect(outcomes(plan().after)).toBe('- 20/0 23/0 20/0 no-third-vote')
+  expect(outcomes(plan(witness('192.168.2.9')).after)).toBe('- 20/0 23/0 20/0 23/0')
+})
+
+test('without a mirror, a protected volume is not called protected, but its server may still reboot', () => {
+  const shop = { ...plan({ nodes: withoutFuse }).after, ...running('a', 'b') }
+  expect(outcomes(shop)).toBe('- - no-mirror - no-third-vote')
+  expect(plan(shop)).toMatchObject({ steps: [], awaited: [], notes: [expect.stringContaining('needs FUSE')] })
+  expect(remainderOf(check(shop)).unprotected).toEqual([expect.stringContaining('has no mirror')])
+  expect(reportText(check(shop))).toContain('Standby: ready only for a graceful shutdown')
 })
 
 test('the check judges the present replicas, voters and binding', () => {
   expect(outcomes(before)).toBe('- - pvc - pvc')
-  const { after } = plan()
+  const { after } = plan({}, lossyClass)
   expect(outcomes({ ...after, ...running('b') })).toBe('- - no-third-vote - no-third-vote')
   expect(check({ ...after, siteLogs: new Map() }).cut).toMatchObject([{ code: 'no-site-log' }])
   after.storage.get('app/data')!.volume!.reports[0]!.lagSeconds = 900
   expect(check(after).nodeFailure[0]?.text).toContain('may lack 900 s of writes, and maxLoss is 300 s')
-  expect(outcomes({ ...plan({ nodes: mirroring }).after, namespaces: before.namespaces })).toBe(
-    '- 20/0 20/0 not-bound not-bound',
-  )
+  expect(outcomes({ ...plan().after, namespaces: before.namespaces })).toBe('- 20/0 20/0 not-bound not-bound')
 })
 
 test('a stale copy delays or stops the other applications of its namespace', () => {
   const files: Pod = JSON.parse(JSON.stringify(database).replace('"data"', '"uploads"'))
   files.metadata = { ...files.metadata, name: 'files-0', uid: '2' }
   files.metadata.ownerReferences![0]!.name = 'files'
-  const [first, second] = [plan().after, plan({ pods: [files], storage: new Map([folder('uploads')]) }).after]
+  const [first, second] = [
+    plan({}, lossyClass).after,
+    plan({ pods: [files], storage: new Map([folder('uploads')]) }, lossyClass).after,
+  ]
   const after = {
     ...first,
     pods: [...first.pods, ...second.pods],
@@ -129,7 +144,9 @@ test('a stale copy delays or stops the other applications of its namespace', () 
 })
 
 test('the text has the costs and the risk of the router', () => {
-  expect(reportText(check(plan().after))).toMatch(/app\/db +continues +down 35 s, loses 10 s of data +stops if b dies/)
+  expect(reportText(check(plan({}, lossyClass).after))).toMatch(
+    /app\/db +continues +down 35 s, loses 10 s of data +stops if b dies/,
+  )
   expect(reportText(check(plan(withSpec({ tieBreaker: 'router' })).after))).toContain('Two writers:  possible if')
 })
 
@@ -169,7 +186,7 @@ const databaseWith = (spec: Partial<Pod['spec']>) => ({ pods: [{ ...database, sp
 const protectedShop = (changes: Partial<ClusterFacts>) => ({ ...plan().after, ...running('a', 'b'), ...changes })
 const withoutImage = standbyWith({ status: { images: [] } })
 function lagging(lagSeconds: number): Partial<ClusterFacts> {
-  const { storage } = plan().after
+  const { storage } = plan({}, lossyClass).after
   storage.get('app/data')!.volume!.reports[0]!.lagSeconds = lagSeconds
   return { storage }
 }
@@ -236,26 +253,30 @@ test('a standby check that keeps failing becomes a warning, until a check succee
   expect(history.warnings).toEqual([])
 })
 
-test('a copy becomes a mirror once both servers have DRBD', () => {
-  expect(plan(protectedShop({}))).toMatchObject({ steps: [], notes: [expect.stringContaining('cannot use DRBD')] })
-  const shop = protectedShop({ nodes: mirroring })
+test('a copy becomes a mirror, also in a class that allows a loss', () => {
+  const shop = protectedShop({ storage: plan({}, lossyClass).after.storage })
   const { spec, status } = shop.storage.get('app/data')!.volume!
   expect(plan(shop)).toMatchObject({ mirrors: ['pvc-data'], awaited: ['the mirror of data'] })
   expect(plan(plan(shop).after)).toMatchObject({ steps: [], awaited: [] })
-  Object.assign(spec, { prefersMirror: true, mirrorRequest: '1' })
+  expect(outcomes(plan({ ...shop, nodes: withoutFuse }).after)).toContain('no-mirror')
+  spec.prefersMirror = true
   expect(plan(shop)).toMatchObject({ steps: [], awaited: ['the mirror of data'] })
-  Object.assign(status, { observedMirrorRequest: '1', mirrorReadiness: { b: 'failed' } })
-  expect(plan(shop)).toMatchObject({ mirrors: ['pvc-data'], awaited: [] })
+  status.mirrorReadiness = { b: 'in-use' }
+  expect(plan(shop)).toMatchObject({ steps: [], awaited: [], notes: [expect.stringContaining("Job's pod")] })
   Object.assign(status, { copies: [], mirror: { peer: 'a', state: 'outdated' } })
   expect(plan(shop)).toMatchObject({ steps: [], awaited: ['the replica of data'] })
 })
 
-test('no mirror is planned if another volume of the pod stays a copy', () => {
+test('no mirror is awaited if another volume of the pod stays a copy', () => {
   const volumes = ['data', 'log'].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))
-  const { storage } = plan({ storage: new Map([folder('log')]) }).after
-  const shop = protectedShop({ nodes: mirroring, ...databaseWith({ volumes }) })
+  const storage = new Map(
+    ['data', 'log'].flatMap((name) => [
+      ...plan({ nodes: withoutFuse, storage: new Map([folder(name)]) }).after.storage,
+    ]),
+  )
   storage.get('app/log')!.volume!.status.mirrorReadiness = { a: 'has-snapshots' }
-  expect(plan({ ...shop, storage: new Map([...shop.storage, ...storage]) }).mirrors).toEqual([])
+  const { awaited, notes } = plan(protectedShop({ storage, ...databaseWith({ volumes }) }))
+  expect([awaited, notes[0]]).toEqual([[], expect.stringContaining('also uses the PVC log')])
 })
 
 test('the plan names the restart, the enforced size, and what other sites stop serving', () => {

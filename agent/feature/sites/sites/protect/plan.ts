@@ -137,21 +137,23 @@ export function planProtection(
     } else if (!Bun.deepEquals(policy, volume.spec.policy)) {
       plan.policies.set(nameOf(volume), policy)
       plan.steps.push(`turn on automatic failover for the PVC ${name}, with ${replica}`)
-    } else if (!mirrored && canFailOver(volume, facts)) continue
+    } else if (!mirrored && !step && isSettled(volume, facts)) continue
     plan.awaited.push(`the ${mirrored ? 'mirror' : 'replica'} of ${name}`)
+    const spec = step ? { ...planned.spec, prefersMirror: true } : planned.spec
     const annotations = { [siteOwnerAnnotation]: JSON.stringify({ site }) }
-    storage.set(keyOf(claim), { ...one, volume: withMetadata(mirrored ?? planned, { annotations }) })
+    storage.set(keyOf(claim), { ...one, volume: withMetadata(mirrored ?? { ...planned, spec }, { annotations }) })
   }
   if (obstacles.length > 0) throw new AdminRefusal(`${namespace} cannot be protected: ${obstacles.join('; ')}`)
   if (!planner.knowsSupport && plan.conversions.length > 0)
-    plan.notes.push(
-      'The servers report their free space and DRBD support at the first conversion. With DRBD, volumes get a mirror instead of a copy.',
-    )
+    plan.notes.push('The servers report their free space, and whether they can hold mirrors, at the first conversion.')
   return plan
 }
 
-function canFailOver(volume: ReportedVolume, facts: ClusterFacts): boolean {
+/** Whether the volume can fail over, or has a copy and gains nothing by waiting. */
+function isSettled(volume: ReportedVolume, facts: ClusterFacts): boolean {
   const primary = nodeNamed(facts, volume.status.primary)
   const others = facts.nodes.filter((node) => node !== primary)
-  return siteOwnerOf(volume) !== undefined && 'to' in forecastFailover([volume], primary, others, facts.nowMs)
+  if (!siteOwnerOf(volume)) return false
+  const forecast = forecastFailover([volume], primary, others, facts.nowMs)
+  return 'to' in forecast || (forecast.hold === 'no-mirror' && volume.reports.some(({ newest }) => newest))
 }

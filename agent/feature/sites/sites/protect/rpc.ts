@@ -9,7 +9,7 @@ export interface Protection {
   steps: string[]
   /** The PVCs to convert, as NAMESPACE/NAME. */
   conversions: string[]
-  /** The Volumes to turn into mirrors. Each has a step, which remains until its mirror is placed. */
+  /** The Volumes to turn into mirrors. Each has a step. */
   mirrors: string[]
   /** What must still happen by itself before the namespace is protected. */
   awaited: string[]

@@ -48,8 +48,7 @@ export async function settled(flags: RunningNodeFlags, request: Request, progres
   for (let attempt = 0; ; attempt++) {
     const plan = await askNode(flags, planProtectionCall, request)
     if (plan.awaited.length === 0) return plan
-    if (plan.steps.length > plan.mirrors.length)
-      throw new CommandError(`${namespace} has changed meanwhile: run skein protect again`)
+    if (plan.steps.length > 0) throw new CommandError(`${namespace} has changed meanwhile: run skein protect again`)
     const waiting = `waiting for ${plan.awaited.join(', ')}`
     if (performance.now() > deadlineMs)
       throw new CommandError(`still ${waiting} after 10 minutes: see skein health, and run skein protect again`)

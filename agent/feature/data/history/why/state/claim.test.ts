@@ -41,6 +41,7 @@ test('a blocked failover is shown only for the present outage', () => {
   const deadSince = (since: string): string => explained({}, { server: () => ({ state: 'dead', since, evidence: '' }) })
   expect(deadSince('2030-01-01T09:59:00Z')).toMatch(/5 min ago: failover is manual.*Server a is dead/)
   expect(deadSince('2030-01-01T10:04:00Z')).not.toContain('manual')
+  expect(deadSince('2030-01-01T10:04:00Z')).toMatch(/copy may lack acknowledged writes.*skein volumes promote/)
 })
 
 test('a cut-off server is a cause only from outside its site', () => {

@@ -1,3 +1,4 @@
+import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import { persistentvolumes, pods, storageclasses } from '../../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolumeClaim, Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { sizeText } from '../../../../../../api/schema/size-text.ts'
@@ -63,6 +64,16 @@ export function claimFullness(facts: Facts, claim: PersistentVolumeClaim): Retur
   return incident && { isFull: incident.severity === 'critical', remedy: incident.remedy }
 }
 
+function lossOfPromotion({ metadata }: PersistentVolumeClaim, { mirror, handover }: VolumeState): Finding[] {
+  if (mirror ? mirror.state === 'current' : handover?.flushed) return []
+  const promote = `skein volumes promote ${metadata!.namespace}/${metadata!.name}${mirror ? ' --force' : ''}`
+  return [
+    {
+      text: `Its ${mirror ? 'outdated mirror' : 'copy'} may lack acknowledged writes. To accept that loss, run ${promote}`,
+    },
+  ]
+}
+
 function explainVolume(facts: Facts, claim: PersistentVolumeClaim): Finding | undefined {
   const volume = facts.volumeOf(claim)
   if (!volume) return undefined
@@ -71,9 +82,12 @@ function explainVolume(facts: Facts, claim: PersistentVolumeClaim): Finding | un
   if (isSilent(facts, primary)) {
     const isFailover = ({ reason = '' }): boolean => ['FailoverBlocked', 'FailoverDelayed'].includes(reason)
     const hasReplica = replicated && (replicated.mirror || replicated.copies.length > 0)
+    const [event] = lastEvent(facts, [claim], isFailover, facts.server(primary).since)
+    // Events expire, and a volume may wait for days.
+    const reason = event ?? (hasReplica ? lossOfPromotion(claim, replicated) : [])
     return {
       text: `${subject} is on server ${primary}, and ${hasReplica ? 'no failover is known' : 'has no replica to fail over to'}`,
-      causes: [...lastEvent(facts, [claim], isFailover, facts.server(primary).since), silentServer(facts, primary)],
+      causes: [reason, silentServer(facts, primary)].flat(),
     }
   }
   const summary = facts.volumeSummary(primary, volume.name)

@@ -39,6 +39,8 @@ export class VolumeScene {
   copyReports: Record<string, Partial<HolderReport>> = {}
   /** The primaries do nothing, as during a long transfer. */
   isStalled = false
+  isUpgraded = true
+  isMirrorBlocked = false
   #stopHolders = (): void => {}
 
   readonly holders: HolderReports = {
@@ -69,7 +71,7 @@ export class VolumeScene {
     // The leader loads these at first use, and virtual time would run on while it waits for the disk.
     await Promise.all([import('../controllers.ts'), import('../crd.ts')])
     const scene = new VolumeScene()
-    const featureControllers = volumeControllers(scene.holders)
+    const featureControllers = volumeControllers(scene.holders, () => scene.isUpgraded)
     scene.cluster = await SimulatedCluster.start({
       nodes: sites.length,
       clock: scene.time,
@@ -104,7 +106,8 @@ export class VolumeScene {
     if (this.isStalled || dead.has(volume.status.primary)) return
     const status = { ...structuredClone(volume.status), populated: true, capacityBytes: volume.spec.sizeBytes }
     if (status.handover) status.handover.flushed = true
-    if (status.mirror) status.mirror.state = dead.has(status.mirror.peer) ? 'outdated' : 'current'
+    if (status.mirror)
+      status.mirror.state = this.isMirrorBlocked || dead.has(status.mirror.peer) ? 'outdated' : 'current'
     if (!Bun.deepEquals(status, volume.status)) await this.of(replicatedVolumes).update({ ...volume, status })
   }
 
@@ -122,6 +125,11 @@ export class VolumeScene {
 
   setRoom(node: string, gibibytes: number, shares?: true): Promise<unknown> {
     const support = JSON.stringify({ modes: ['copied', 'mirrored'], freeBytes: gibibytes * gibibyte, shares })
+    return this.patch(nodes, node, { metadata: { annotations: { [volumeSupportAnnotation]: support } } })
+  }
+
+  setModes(node: string, modes: string[] | null): Promise<unknown> {
+    const support = modes && JSON.stringify({ modes, freeBytes: 9 * gibibyte })
     return this.patch(nodes, node, { metadata: { annotations: { [volumeSupportAnnotation]: support } } })
   }
 
