@@ -24,7 +24,7 @@ export function verdictTimeMs(node: Node): number | undefined {
   return Date.parse(node.metadata?.annotations?.[verdictTimeAnnotation] ?? '') || undefined
 }
 
-export function creationTimeMs({ metadata }: Pod): number {
+export function creationTimeMs({ metadata }: Pick<Pod, 'metadata'>): number {
   return metadata?.creationTimestamp ? millisOf(metadata.creationTimestamp) : 0
 }
 
