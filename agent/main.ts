@@ -50,6 +50,12 @@ if (process.argv0 === 'skein-responder') {
   process.exit(0)
 }
 
+if (process.argv0 === 'skein-mirror') {
+  const { runMirror } = await import('../mesh/mirror/service/run.ts')
+  await runMirror(process.argv.slice(2))
+  process.exit(0)
+}
+
 if (process.argv0 === 'skein-fs-group') {
   const { applyFsGroup } = await import('./worker/volume/filesystem/fs-group.ts')
   await applyFsGroup(process.argv[2]!, Number(process.argv[3]), process.argv[4]).catch(exitWith)
@@ -77,6 +83,6 @@ const terminal: Terminal = {
   isErrTerminal: isatty(2),
   env: process.env,
 }
-// Imported only now, so that the guard and the responder do not keep it in memory.
+// Imported only now, so that the guard, the responder and the mirror do not keep it in memory.
 const { runCommandLine } = await import('./cli/command-line.ts')
 process.exit(await runCommandLine(words, terminal, table))

@@ -1,4 +1,5 @@
 /** HAProxy and BIRD outlive the agent, so their processes are found by their executable, which only root can run. */
+import { readdirSync, readFileSync } from 'node:fs'
 import { readdir, readlink, realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 
@@ -10,6 +11,19 @@ export async function processesOf(program: string, among?: readonly number[]): P
   // A process that has exited in the meantime has no executable.
   const programs = await Promise.all(pids.map((pid) => readlink(`/proc/${pid}/exe`).catch(() => '')))
   return pids.filter((_, index) => programs[index]!.startsWith(`${join(parent, basename(program))}/`))
+}
+
+/** The processes that were started under this name, and have this argument. */
+export function processesNamed(argv0: string, argument: string, among = readdirSync('/proc').map(Number)): number[] {
+  return among.filter((pid) => {
+    try {
+      const words = pid > 0 ? readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0') : []
+      return words[0] === argv0 && words.includes(argument)
+    } catch {
+      // It has exited.
+      return false
+    }
+  })
 }
 
 /** Ignores processes that have exited. */

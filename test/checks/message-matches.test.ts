@@ -65,7 +65,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
     3,
     "finds flag names and the user's values in an error, to add a file and line to it",
   ],
-  'agent/feature/data/volumes/mirror/mirrored-volume.ts': [1, "compares the enumerated answer to a peer's message"],
   'agent/framework/logging/text.ts': [1, 'escapes control characters'],
   'api/schema/validation/admissionregistration/policy.ts': [1, "validates a user's message field"],
 
@@ -76,7 +75,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/operations/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],
   'agent/feature/network/ingress/haproxy/backends.ts': [1, "HAProxy's configuration syntax"],
   'agent/feature/data/volumes/image/image-file.ts': [1, '/proc/mounts'],
-  'agent/feature/data/volumes/mirror/host.ts': [1, '/proc/drbd'],
   'agent/network/services/table.ts': [1, 'keys of the form KIND NAME'],
   'agent/worker/runtime/host-capabilities.ts': [1, '/proc/mounts'],
   'agent/worker/stats/usage.ts': [1, '/proc/stat'],

@@ -97,7 +97,7 @@ export function bindTree(source: string, target: string, { isReadOnly = false, u
  * Opens a read-only copy of a directory's mounts in which the kernel follows no symbolic link and opens no device. Root
  * can walk it while a pod replaces directories with links. It is attached nowhere, and ends with the returned descriptor.
  *
- * The copy keeps each of its file systems in use, also after an unmount, so that DRBD cannot take or release the device.
+ * The copy keeps each of its file systems in use, also after an unmount, so that a mirror cannot release the device.
  * If only one `entry` of `source` (resolved path) will be read, and that entry has no mounts, the copy has none either.
  */
 export function openTreeWithoutLinks(source: string, entry?: string): number {

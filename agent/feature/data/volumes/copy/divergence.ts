@@ -21,8 +21,6 @@ export async function demote({ store, holder, held, run }: VolumeContext): Promi
       if (!parent || (await measureStream(holder.images, image, { name: last.name, parent })).changes > 0) {
         ledger.versions.push(last)
         ledger.head = last
-        // It serves as the copy until the next one arrives, and is not kept after that.
-        if (image.record.isDuplicate && epoch === 0) ledger.lastDiverged = last.name
       }
     }
     ledger.settled = ledger.head!.name

@@ -1,16 +1,16 @@
-/** When a protected volume is copied before its interval has passed. Pure. DESIGN.md explains the limits. */
-import type { VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+/** When a volume that fails over to its copy is copied before its interval has passed. Pure. DESIGN.md explains the limits. */
+import { acceptsLoss } from '../../../../../api/object/volume-kind.ts'
 
 /** The fewest whole seconds at which one small commit a second writes less than 15 GB a day: `scripts/bench copy-writes`. */
 export const shortestIntervalMs = 3000
-/** The interval of `skein-protected`. A longer one is a request for fewer copies. */
-const protectedSeconds = 10
+/** An interval above this is a request for fewer copies. */
+const limitedAboveSeconds = 10
 /** A cycle may slow a database down while it runs, so it gets at most this share of the time. */
 const maxTimeShare = 0.1
 
-export function wantsEarlyCopies({ mode, policy }: Pick<VolumeSpec, 'mode' | 'policy'>): boolean {
-  const isLimited = policy.everySeconds > protectedSeconds || policy.rateBytesPerSecond !== undefined
-  return mode === 'copied' && policy.failover === 'auto' && !isLimited
+export function wantsEarlyCopies(spec: Parameters<typeof acceptsLoss>[0]): boolean {
+  const { everySeconds, rateBytesPerSecond } = spec.policy
+  return acceptsLoss(spec) && everySeconds <= limitedAboveSeconds && rateBytesPerSecond === undefined
 }
 
 /**

@@ -22,7 +22,7 @@ function isSpare(held: HeldState, { status }: ReplicatedVolume = held.volume): b
   return !isWronglyTrashed(held, status) && !parts.volumes?.().some(isFilledFromIt)
 }
 
-/** An image below DRBD stays as it is, because its blocks must remain the same as its peer's. */
+/** An image below a mirror stays as it is, because its blocks must remain the same as its peer's. */
 export function belongsOnShelf(held: HeldState): boolean {
   const { record, role, volume, stored } = held
   const isPlain = !record?.isLayered && (!volume.status.mirror || (role === 'primary' && !trustsPeer(volume.status)))
@@ -37,16 +37,9 @@ export function isMirrorExpired(held: HeldState): boolean {
 
 /** Makes the primary's image a plain one, which the next run shelves. The mirror needs a full resync if the volume returns. */
 export async function endMirror(held: HeldState): Promise<void> {
-  await stopWriting(held)
+  await held.unmount()
   await held.layer?.remove()
   held.wake()
-}
-
-/** The hooks keep running meanwhile, because only they can thaw a mirror that loses its peer. */
-async function stopWriting(held: HeldState): Promise<void> {
-  const wasMounted = held.image.isMounted
-  await held.unmount()
-  if (wasMounted) await held.layer?.demote()
 }
 
 /** Stops all work on the image, and gives up its mount and its unused space. */
@@ -135,7 +128,8 @@ async function purge(
   const remove = async (): Promise<void> => {
     // Through the cluster, so that either this or a concurrent undelete fails.
     if (isLast) await held.update((state, volume) => (isSpare(held, volume) ? { ...state, purged: true } : undefined))
-    if (!held.volume.status.purged && isSpare(held)) await stopWriting(held)
+    // The hooks keep running meanwhile, because only they can thaw a mirror that loses its standby.
+    if (!held.volume.status.purged && isSpare(held)) await held.unmount()
     if (isSpare(held)) await held.giveUp('remove')
   }
   await (held.volume.status.purged ? remove() : earlyPurges.during(deleted, remove))

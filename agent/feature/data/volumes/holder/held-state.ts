@@ -26,6 +26,8 @@ export interface HolderParts extends Pick<HolderContext, 'nodeName' | 'images' |
   /** False once a person has given the node up. */
   isKnown(node: string): boolean
   isShuttingDown?(): boolean
+  /** Whether this machine can serve a mirror, and the cluster's upgrade is confirmed. */
+  canMirror?(): boolean
   possibleHolders?(): string[]
   suspension?: Pick<ReplicatedUsers['shutdown'], 'suspend' | 'resume'>
   /** As this node has published it. */
@@ -100,11 +102,6 @@ export abstract class HeldState implements HeldVolume {
     const layer = this.hooks?.find((hooks) => hooks.layer)?.layer
     if (!layer) throw new Error('this node cannot mirror volumes; see `skein check`')
     return layer
-  }
-
-  /** Also answers for a plain image. */
-  async lacksDrbd(): Promise<boolean> {
-    return (await this.hooks?.find(({ layer }) => layer)?.layer?.isMissing()) ?? true
   }
 
   get isPrimary(): boolean {

@@ -28,24 +28,28 @@ async function confirmRole(held: HeldState): Promise<void> {
 export const keptCopyOf = ({ parts, name }: HeldState): string | undefined =>
   parts.images.list().find(({ record }) => record.keptFor === name && record.volume !== name)?.record.volume
 
-/** A former mirror continues as a copy: with its own data if that is consistent, and otherwise with the copy that it has kept. */
-async function returnToCopy(held: HeldState): Promise<void> {
+/**
+ * A former primary that wrote alone becomes a plain image, so that its last writes are compared like those of any copy. A standby that
+ * was replaced before its first resync ended gets the copy back that it has kept.
+ */
+async function leaveMirror(held: HeldState): Promise<void> {
   const { role, record, layer, parts, name } = held
   const kept = keptCopyOf(held)
-  const isFormerPrimary = (role === 'retiring' || role === 'orphan') && record?.primaryEpoch !== undefined
-  if (layer && (role === 'copy' || isFormerPrimary)) {
+  if (role === 'primary' || role === 'mirror') return
+  const isReplaced = kept !== undefined && record?.isNewMirror === true
+  if (layer && (isReplaced || (await layer.divergence()) === 'wrote-alone')) {
     await confirmRole(held)
     await held.unmount()
-    if (!(await layer.remove()) && kept && record?.isNewMirror) await held.giveUp('remove')
+    await (isReplaced ? held.giveUp('remove') : layer.remove())
   }
-  if (kept && !held.record && role === 'copy') await parts.images.putBack(kept, name)
+  if (kept && !held.record) await parts.images.putBack(kept, name)
   held.startHooks()
 }
 
 /** Creates the image if this node needs one. */
 export async function provideImage(held: HeldState): Promise<void> {
   const before = held.role
-  if (held.volume.spec.mode === 'copied') await returnToCopy(held)
+  if (held.volume.spec.mode === 'copied') await leaveMirror(held)
   if (before !== held.role) throw new Error("this node's role has changed")
   const { name, role, parts } = held
   const { spec, status } = held.volume
@@ -57,7 +61,7 @@ export async function provideImage(held: HeldState): Promise<void> {
       // Only a promoted copy of the class `mirrored` changes here. See primary-mode.ts for other primaries.
       if (spec.mode === 'copied' || held.record.primaryEpoch !== undefined) return
       await held.unmount()
-      await held.image.note({ isLayered })
+      await held.image.note({ isLayered, notes: { mirror: undefined } })
     } else if (isLayered && spec.mode === 'copied') {
       await confirmRole(held)
       if (await mayHoldUniqueData(held)) throw new Error('a mirror would overwrite snapshots that only this node has')
@@ -86,8 +90,7 @@ async function isPrimaryServing(held: HeldState): Promise<boolean> {
 
 export async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
   const { image, volume, parts } = held
-  const { isLayered, primaryEpoch, sealedAt } = image.record
-  if (isLayered) return primaryEpoch !== undefined && sealedAt === undefined
+  if (held.layer) return (await held.layer.divergence()) !== 'none'
   await image.mount()
   const hasSnapshots = volume.status.snapshots?.some(({ node }) => node === parts.nodeName)
   return image.hasData() || hasSnapshots || (await image.snapshots()).some(isDiverged)
@@ -96,16 +99,11 @@ export async function mayHoldUniqueData(held: HeldState): Promise<boolean> {
 /** Brings up the image of a node that is not the primary. */
 export async function follow(held: HeldState): Promise<void> {
   const { image, layer, role } = held
-  const formerPrimary = { primaryEpoch: undefined, sealedAt: undefined, isDuplicate: undefined }
+  const formerPrimary = { primaryEpoch: undefined, sealedAt: undefined }
   if (layer) {
     await held.unmount()
     if (role !== 'mirror') return layer.down()
-    if (await layer.isMissing()) {
-      if (held.volume.spec.mode === 'copied') return
-      throw new Error('this node cannot use DRBD, so its mirror receives no writes; see `skein check`')
-    }
-    await layer.up(await image.attach())
-    await layer.demote()
+    await layer.follow()
     const { mirror, epoch } = held.volume.status
     if (mirror?.state === 'current' && image.record.primaryEpoch !== epoch) await image.note(formerPrimary)
   } else if (role !== 'orphan') {

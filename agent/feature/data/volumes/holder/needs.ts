@@ -4,6 +4,7 @@ import type { Membership } from '../../../../../mesh/identity/membership.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
+import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
@@ -21,7 +22,7 @@ export interface HolderNeeds {
   assignment: NodeAssignment
   keyring: Keyring
   mesh: Mesh
-  cluster: { membership: Membership }
+  cluster: { membership: Membership; levels: Pick<LevelGate, 'isConfirmed'> }
   attribution: TrafficAttribution
   localApi: LocalApi
   siteLogs: SiteLogs

@@ -82,7 +82,6 @@ export class NodeHolders {
         throw new Error(
           `${name} is a diverged version, not an orphan; delete it with skein volumes purge ${version.volume} --diverged ${version.snapshot}`,
         )
-      await image?.unmount()
       for (const plugin of this.parts.plugins) if (image) await plugin.releaseOrphan?.(image)
       await images.remove(name)
     }
@@ -104,7 +103,9 @@ export class NodeHolders {
   /** The images that the holders' `reports` do not cover. */
   #orphans(reports: readonly HolderReport[]): HolderReport[] {
     const { images, nodeName: node } = this.parts
-    const isKept = ({ record }: Image): boolean => this.holders.get(record.keptFor ?? '')?.record !== undefined
+    // A copy that waits for its new mirror is the only other version if the primary dies meanwhile.
+    const isKept = ({ record }: Image): boolean =>
+      this.holders.get(record.keptFor ?? '')?.hooks?.some(({ layer }) => layer?.isConnected) === true
     const readable = images.list().filter((image) => !isKept(image) && !this.#isShownAsDiverged(image, reports))
     return [
       ...readable.map(({ record: { volume, claim, epoch, primaryEpoch, sizeBytes } }) => ({

@@ -49,35 +49,31 @@ export interface HeldVolume {
   wake(): void
 }
 
-/** A block device between the loop device and btrfs, on the primary and the mirror of a `mirrored` volume. All are idempotent. */
+/** The mirror below the filesystem, on the primary and the standby. All calls are idempotent. */
 export interface BlockLayer {
-  /** `complete` once the image has the volume's data, also after a power cut. */
-  readonly progress: 'none' | 'connected' | 'complete'
-  /** The primary has kept making offers for minutes, and none has led to a connection. */
-  readonly isBlocked?: boolean
-  /** Whether this host cannot provide the device. */
-  isMissing(): Promise<boolean>
-  /**
-   * Turns the unmounted image into a plain one. A primary first gives up its peer, or throws. Another node changes nothing and
-   * returns false if its image is no consistent version.
-   */
-  remove(): Promise<boolean>
-  /** Called before `up` if this node alone has lost its log, so its disk may be an older copy. */
-  distrust(): Promise<void>
+  /** The image has the volume's data, also after a power cut. */
+  readonly isComplete: boolean
+  readonly isConnected: boolean
   /** From `distrust` until this node is promoted or resynchronized. */
-  readonly isDistrusted?: boolean
-  /** Makes the next `promote` of a distrusted primary pass the volume to its peer. */
+  readonly isDistrusted: boolean
+  /** Whether the image may have acknowledged writes that the primary lacks. It is `possible` once a person has chosen other data. */
+  divergence(): Promise<'none' | 'possible' | 'wrote-alone'>
+  /** Called first if this node alone has lost its log, so its disk may be an older copy. */
+  distrust(): Promise<void>
+  /** Makes the next `lead` of a distrusted primary pass the volume to its standby. */
   giveWay(): Promise<void>
-  /** Called first in every run, also after the loop device has grown. */
-  up(loopDevice: string): Promise<void>
-  /** Called in every run on the primary. Returns the writable device, grown if the peer allows it, or throws why not. */
-  promote(): Promise<string>
+  /** Called in every run on the primary. If the mirror has stopped, it kills the pods and unmounts first. */
+  lead(): Promise<void>
+  /** Called after `lead`. Returns the writable device at the image's size, or throws why not. */
+  attach(): Promise<string>
+  /** Called in every run on the standby, after unmounting. */
+  follow(): Promise<void>
   /** Called before a deposed primary's pods are killed. Must make frozen I/O fail. */
   abort(): Promise<void>
-  /** Called in every run on the mirror and on a sealed primary, after unmounting. */
-  demote(): Promise<void>
-  /** Called before the image is closed or deleted. */
+  /** Called before the unmounted image is closed or deleted. */
   down(): Promise<void>
+  /** Turns the unmounted image into a plain one. A primary first records its standby as outdated, or throws. */
+  remove(): Promise<void>
 }
 
 /**
@@ -86,6 +82,8 @@ export interface BlockLayer {
  */
 export interface VolumeHooks {
   layer?: BlockLayer
+  /** Called at once after each change of the Volume, even while the reconciler is blocked. */
+  volumeChanged?(): void
   /**
    * Creates `data` from `spec.source` with `image.createData`. May take hours, and starts anew after a failure. The signal is
    * aborted when the Volume is purged or gets another primary, or the agent stops.
@@ -145,7 +143,7 @@ export interface HolderContext {
 export interface HolderPlugin {
   /** Called once for each volume, whatever its mode and role, as soon as its image is allocated. */
   hold(held: HeldVolume): VolumeHooks
-  /** Called before an unmounted image that has no Volume is deleted. */
+  /** Called before an image that has no Volume is unmounted and deleted. */
   releaseOrphan?(image: Image): Promise<void>
   stop?(): Promise<void>
 }

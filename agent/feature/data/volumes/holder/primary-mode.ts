@@ -1,17 +1,17 @@
-/** How a primary adds DRBD below its filesystem, and continues without it. See DESIGN.md. */
-import { modeOf } from '../../../../../api/object/volume-kind.ts'
-import { trustsPeer, withoutDrbd } from '../decision/mode.ts'
+/** How a primary puts the mirror below a plain image. See DESIGN.md. */
+import { trustsPeer } from '../decision/mode.ts'
+import { fence } from '../mirror/decisions.ts'
 import type { HeldState } from './held-state.ts'
 import { lead } from './primary-steps.ts'
 import { publishReadiness } from './replica-mode.ts'
-import { checkStart } from './start-check.ts'
 
 /** The holder does nothing else while the pods stop. */
 const maxGraceMs = 300_000
 
 export class PrimaryMode {
-  /** DRBD is added as soon as no pod uses the volume. */
+  /** The mirror is added as soon as no pod uses the volume. */
   #isDue = false
+  #hasRestartedPods = false
   /** After a failure, the next attempt waits until a pod has used the volume again. */
   #failure: 'recent' | 'earlier' | undefined
 
@@ -26,7 +26,7 @@ export class PrimaryMode {
     return this.held.parts.users.isUsed(this.held.name)
   }
 
-  /** As `lead`, with DRBD where it is wanted and works. */
+  /** As `lead`, with the mirror where it is wanted. */
   async lead(): Promise<number | undefined> {
     const { held } = this
     const epoch = await this.#leadAsPossible().catch((error: unknown) => {
@@ -34,60 +34,52 @@ export class PrimaryMode {
       throw error
     })
     if (this.#failure && this.#isUsed) this.#failure = 'earlier'
-    this.#isDue = this.#wantsLayer() && !(await held.lacksDrbd()) && this.#wantsLayer()
+    this.#isDue = this.#wantsLayer()
     if (!this.#isDue || this.#isUsed) return epoch
     this.#isDue = false
-    try {
-      await held.unmount()
-      await held.image.note({ isLayered: true })
-      this.#failure = undefined
-      return await lead(held)
-    } catch (error) {
-      this.#failure = 'recent'
-      await this.#removeLayer((error as Error).message)
-      return this.#leadAsPossible()
-    }
+    await held.unmount()
+    await held.image.close()
+    await held.image.note({ isLayered: true, notes: { mirror: undefined } })
+    this.#failure = undefined
+    return this.#leadAsPossible()
   }
 
-  /** The steps that need quorum. */
+  /** The steps that need quorum, or take long. */
   async publish(): Promise<void> {
     const { held } = this
     const { spec, status } = held.volume
-    const request = spec.mirrorRequest
     if (!held.isPrimary || status.handover) return
-    if (request !== undefined && request !== status.observedMirrorRequest) return this.#restartPods(request)
-    if (spec.mode === 'copied' && status.mirror && !held.layer) return this.#giveUpPeer()
-    const obstacle = this.#failure ? 'failed' : this.#isDue ? 'in-use' : undefined
+    const hasNeighbour = status.mirror !== undefined || status.copies.length > 0
+    const pods = held.users().map(({ pod }) => pod)
+    // A Job's pod would fail instead of restarting.
+    const mayRestart = pods.length > 0 && pods.every(({ spec }) => (spec?.restartPolicy ?? 'Always') === 'Always')
+    if (this.#isDue && hasNeighbour && mayRestart && !this.#hasRestartedPods) return this.#restartPods()
+    const obstacle = this.#failure ? 'failed' : this.#isDue && !mayRestart ? 'in-use' : undefined
     if (spec.prefersMirror) await publishReadiness(held, held.layer ? 'ready' : obstacle)
   }
 
   #wantsLayer(): boolean {
-    const {
-      volume: { spec, status },
-      layer,
-      role,
-      seal,
-      parts,
-    } = this.held
+    const { volume, layer, role, seal, parts } = this.held
+    const { spec, status } = volume
     if (layer || role !== 'primary' || seal || status.handover || status.trashedAt || parts.isShuttingDown?.())
       return false
-    return (spec.prefersMirror === true || spec.mode === 'mirrored') && this.#failure !== 'recent'
+    const isWanted = spec.prefersMirror === true || spec.mode === 'mirrored'
+    return isWanted && parts.canMirror?.() === true && this.#failure !== 'recent'
   }
 
   async #leadAsPossible(): Promise<number | undefined> {
     const { held } = this
-    if (held.layer && (await held.lacksDrbd()) && !held.image.isMounted) {
-      if (held.volume.status.mirror) await checkStart(held)
-      await this.#removeLayer('this node cannot use it; see skein check')
-    }
-    // A restored cluster may have forgotten that the mirror was given up.
-    if (!held.layer && trustsPeer(held.volume.status)) await this.#giveUpPeer()
+    const seen = held.volume.status
+    // A restored cluster may have forgotten that the image is plain.
+    if (!held.layer && trustsPeer(seen)) await held.update((stored) => fence(stored, seen, 0))
     try {
       return await lead(held)
     } catch (error) {
-      // Without a peer, DRBD protects nothing, so it must not keep the volume down.
-      if (!held.layer || modeOf(held.volume) === 'mirrored' || held.image.isMounted || held.parts.isShuttingDown?.())
-        throw error
+      // Without a standby, the mirror protects nothing yet, so it must not keep the volume down.
+      const isStartError = held.layer && !held.image.isMounted && !held.isWaiting && !held.parts.isShuttingDown?.()
+      if (!isStartError || held.volume.status.mirror) throw error
+      // After a boot, this node may see a state from before the standby was added.
+      if ((await held.update(() => undefined)).status.mirror) throw error
       await this.#removeLayer((error as Error).message)
       return lead(held)
     }
@@ -95,32 +87,17 @@ export class PrimaryMode {
 
   async #removeLayer(reason: string): Promise<void> {
     const { held } = this
-    if (held.layer) await held.unmount()
+    this.#failure = 'recent'
     await held.layer?.remove()
-    held.log.warn('the volume continues without DRBD', { reason })
-    held.event('Warning', 'MirrorUnavailable', `Node ${held.parts.nodeName} continues without DRBD: ${reason}`)
+    held.log.warn('the mirror was not set up', { reason })
+    held.event('Warning', 'MirrorUnavailable', `Node ${held.parts.nodeName} could not set the mirror up: ${reason}`)
   }
 
-  async #giveUpPeer(): Promise<void> {
-    const { held } = this
-    await held.update((state, { spec }) =>
-      state.primary === held.parts.nodeName ? withoutDrbd(state, spec) : undefined,
-    )
-  }
-
-  /** The request is stored as observed first, so that no crash or failure can restart the pods twice. */
-  async #restartPods(request: string): Promise<void> {
+  async #restartPods(): Promise<void> {
     const { held } = this
     const { suspension } = held.parts
-    let isNew = false
-    await held.update(({ mirrorReadiness: _, ...state }) => {
-      isNew = state.observedMirrorRequest !== request && state.primary === held.parts.nodeName
-      return isNew ? { ...state, observedMirrorRequest: request } : undefined
-    })
-    this.#failure = undefined
     const pods = held.users().map(({ pod }) => pod)
-    // A Job's pod would fail instead of restarting.
-    if (!isNew || !this.#isDue || pods.some(({ spec }) => (spec?.restartPolicy ?? 'Always') !== 'Always')) return
+    this.#hasRestartedPods = true
     held.event('Normal', 'AddingMirror', 'The pods restart once, so that the volume can become a mirror.')
     try {
       await suspension?.suspend(pods, maxGraceMs)

@@ -13,9 +13,9 @@ export async function lead(held: HeldState): Promise<number | undefined> {
   if (held.role !== 'primary') return undefined
   const isMirror = layer && modeOf(held.volume) === 'mirrored'
   if (isMirror) await checkStart(held)
-  await layer?.up(await image.attach())
+  await layer?.lead()
   if (isMirror && held.seal) return undefined
-  const device = await layer?.promote()
+  const device = await layer?.attach()
   // A mirror got its filesystem from the other node.
   if (layer && populated) await image.note({ isFormatted: true })
   await image.mount(device).catch((error) => {
@@ -71,7 +71,6 @@ export async function seal(held: HeldState): Promise<void> {
   }
   if (!held.seal || !held.layer || modeOf(held.volume) === 'copied') return
   await held.unmount()
-  await held.layer.demote()
 }
 
 export async function finishHandover(held: HeldState): Promise<void> {

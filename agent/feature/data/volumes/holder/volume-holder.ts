@@ -11,7 +11,7 @@ import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
 import { PrimaryMode } from './primary-mode.ts'
 import { announce, finishHandover, seal } from './primary-steps.ts'
-import { dropKeptCopy, ReplicaMode } from './replica-mode.ts'
+import { dropKeptCopy, offerMirror } from './replica-mode.ts'
 import type { HolderReport } from './report.ts'
 import { ReportCache } from './report-cache.ts'
 import { correctRestoredVolume, isWronglyTrashed, logNote, mayBeRolledBack, timelineNote } from './restored-cluster.ts'
@@ -25,7 +25,6 @@ export class VolumeHolder extends HeldState {
   readonly reports = new ReportCache(this, () => this.#error)
   #error: string | undefined
   readonly #asPrimary = new PrimaryMode(this)
-  readonly #asReplica = new ReplicaMode(this)
   #failures = 0
   #wasMountable = false
   /** For steps that wait for another node, which does not announce its progress. */
@@ -62,6 +61,7 @@ export class VolumeHolder extends HeldState {
     if (isDeposed || volume.status.trashedAt || volume.status.purged) this.populating?.abort()
     // The next run repeats it, and reports a failure.
     if (isDeposed) this.depose().catch(() => {})
+    for (const hooks of this.hooks ?? []) hooks.volumeChanged?.()
     this.#waiting.reset()
     this.wake()
   }
@@ -147,11 +147,10 @@ export class VolumeHolder extends HeldState {
       await attempt(() => this.update((state) => withDiskEpoch(state, this.parts.nodeName, this.record)))
     }
     if (this.record && (isUp || this.isWaiting)) await attempt(() => correctRestoredVolume(this))
-    await attempt(() => this.#asReplica.review())
     if (!isUp) return
     for (const step of this.record ? [checkFollower, announce, finishHandover, allocate, dropKeptCopy] : [])
       await attempt(() => step(this))
-    await attempt(() => (this.role === 'primary' ? this.#asPrimary.publish() : this.#asReplica.offer()))
+    await attempt(() => (this.role === 'primary' ? this.#asPrimary.publish() : offerMirror(this)))
     if (this.role === 'retiring') await attempt(() => retire(this))
   }
 

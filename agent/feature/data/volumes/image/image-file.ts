@@ -91,7 +91,7 @@ export class ImageFile {
       const fault = this.fault()
       if (fault) throw new Error(fault)
       await allocateFile(imageFileIn(this.directory), imageBytesFor(sizeBytes))
-      this.#loop = await attachLoop(imageFileIn(this.directory))
+      if (!this.record.isLayered) this.#loop = await attachLoop(imageFileIn(this.directory))
       await this.note({ sizeBytes })
     })
   }

@@ -42,8 +42,6 @@ export interface ImageRecord {
   isNewMirror?: boolean
   /** The volume whose copy this was. It is set aside until that volume's new mirror is complete. */
   keptFor?: string
-  /** `data` is that of a former mirror, and has no write that the primary lacks. */
-  isDuplicate?: boolean
   /** The image is still being allocated or filled. The next start deletes it. */
   isUnfinished?: boolean
   /** Durable state of the plug-ins, by their names. */

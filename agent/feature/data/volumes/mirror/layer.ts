@@ -1,236 +1,178 @@
-import { dirname } from 'node:path'
-import { modeOf } from '../../../../../api/object/volume-kind.ts'
-import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
+import type { Header } from '../../../../../mesh/mirror/header.ts'
+import { trustsPeer } from '../decision/mode.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
-import { succeeds } from '../image/program.ts'
-import { isConnected, isDuplicate, isInUse, mayForce, mayPromote } from './decisions.ts'
-import type { StoredDisk } from './metadata.ts'
+import { hasDiverged, isConnected } from './decisions.ts'
 import type { Primary } from './primary.ts'
-import type { Side } from './side.ts'
+import type { DiskCondition, Side } from './side.ts'
+import type { Standby } from './standby.ts'
 
-const maxDiscarded = 16
-/** Both must be reached: offers can come in a burst, and a primary that is off makes none for a long time. */
-const blockedAfter = { offers: 4, ms: 100_000 }
+/** Long enough for a first connection or a fencing. The holder tries again afterwards. */
+const servingMs = 5000
+/** A former primary has to connect to its successor before it can say that it leaves. */
+const leavingMs = 3000
 
-/** The device's life cycle, as the holder drives it. */
+/** The mirror's life cycle, as the holder drives it. */
 export class MirrorLayer implements BlockLayer {
-  /** The image size for which this process has set the device up. */
-  #upBytes: number | undefined
+  /** The loop device, and the size at which this agent has attached it. */
+  #device: { path: string; sizeBytes: number } | undefined
   #isShutDown = false
-  /** The offers that this node has accepted since its last connection. */
-  #offers: { count: number; firstMs: number; lastMs: number } | undefined
-  /** What the metadata says, while this host has no DRBD. */
-  stored: StoredDisk | undefined
 
   constructor(
     private readonly side: Side,
     private readonly primary: Primary,
-    private readonly cameUp: () => void,
+    private readonly standby: Standby,
+    private readonly opened: () => void,
   ) {}
 
-  get isUp(): boolean {
-    return this.#upBytes !== undefined && this.side.status() !== undefined
+  get isComplete(): boolean {
+    return this.side.header?.isConsistent === true
   }
 
-  get progress(): BlockLayer['progress'] {
-    const device = this.side.status()
-    if (device && mayPromote(device, this.side.note)) return 'complete'
-    return device && isConnected(device) ? 'connected' : 'none'
-  }
-
-  get isBlocked(): boolean {
-    const { count = 0, firstMs = 0, lastMs = 0 } = this.#offers ?? {}
-    return count >= blockedAfter.offers && lastMs - firstMs >= blockedAfter.ms
-  }
-
-  offerAccepted(): void {
-    const lastMs = performance.now()
-    const { count = 0, firstMs = lastMs } = this.#offers ?? {}
-    this.#offers = { count: count + 1, firstMs, lastMs }
-    if (this.isBlocked) this.side.held.wake()
-  }
-
-  forgetOffers(): void {
-    this.#offers = undefined
-  }
-
-  async isMissing(): Promise<boolean> {
-    const isMissing = !this.isUp && (await this.side.node.lacksDrbd())
-    this.stored = isMissing ? await this.side.storedDisk() : undefined
-    return isMissing
-  }
-
-  async remove(): Promise<boolean> {
-    const { side } = this
-    const { image, role, volume } = side.held
-    await this.down()
-    return side.locked(async () => {
-      const { disk = 'inconsistent', generations } = (await side.storedDisk()) ?? {}
-      const { note } = side
-      if (role !== side.held.role) throw new Error("this node's role has changed")
-      if (role === 'primary') await this.primary.giveUpPeer(disk)
-      else if (note.peer === undefined ? !image.record.isFormatted : note.ticket || !mayForce({ disk })) return false
-      const known = generations && note.peer ? [generations.current, ...generations.earlier] : []
-      const discarded = [...known, ...(note.discarded ?? [])].slice(0, maxDiscarded)
-      const hasNothingNew = role !== 'primary' && isDuplicate(side.state, side.node.name, image.record, note)
-      // One write, because metadata that survived a plain mount would call different disks equal.
-      await image.note({
-        isLayered: false,
-        isNewMirror: undefined,
-        isFormatted: image.record.isFormatted || volume.status.populated,
-        notes: { mirror: volume.spec.mode === 'mirrored' ? { discarded } : undefined },
-        ...(hasNothingNew && { isDuplicate: true, primaryEpoch: undefined, sealedAt: undefined }),
-      })
-      this.stored = undefined
-      return true
-    })
-  }
-
-  /** DRBD would take an older copy for the present disk, because both have the same generation. */
-  async distrust(): Promise<void> {
-    const { side } = this
-    if (side.note.peer === undefined) return
-    if (!(await this.isMissing())) await side.open()
-    await side.locked(async () => {
-      if (isInUse(side.status())) return
-      await side.disconnect()
-      // A primary may have the only data, so it stays fit until it has heard its peer.
-      await side.write({ needsFullResync: true, ...(side.held.role !== 'primary' && { ticket: crypto.randomUUID() }) })
-    })
+  get isConnected(): boolean {
+    return this.side.status !== undefined && isConnected(this.side.status)
   }
 
   get isDistrusted(): boolean {
-    return this.side.note.needsFullResync === true
+    return this.side.note.isDistrusted === true
   }
 
-  giveWay(): Promise<void> {
-    const { side } = this
-    return side.locked(async () => {
-      if (side.note.needsFullResync) await side.write({ ticket: crypto.randomUUID() })
-    })
+  async divergence(): Promise<'none' | 'possible' | 'wrote-alone'> {
+    const header = await this.#load()
+    return header.isAlone ? 'wrote-alone' : hasDiverged(this.side.state, header) ? 'possible' : 'none'
   }
 
-  async up(): Promise<void> {
+  /** An older copy of the disk has the same identity, and would pass for the present one. */
+  async distrust(): Promise<void> {
     const { side } = this
-    if (this.#isShutDown) throw new Error('the machine is shutting down')
-    await side.open()
-    const found = side.status()
-    if (found?.isPrimary && found.disk === 'failed' && !isConnected(found)) await this.#clearAborted()
-    if (this.isUp && this.#upBytes === side.drbd.imageBytes) return
-    await side.locked(async () => {
-      await this.#attach()
-      await side.drbd.reserveMetadata()
-      await side.node.guardPorts()
-      this.#upBytes = side.drbd.imageBytes
-    })
-    this.cameUp()
+    const header = await this.#load()
+    // An open volume has outlived only the agent.
+    if (side.status || !side.state.mirror) return
+    // A primary may have the only data, so it stays fit until it has heard its standby.
+    const isOutdated = header.isOutdated || side.held.role !== 'primary'
+    const { isConsistent, isAlone } = header
+    await side.locked(() => side.createMetadata({ isConsistent, isAlone, isOutdated }, { isDistrusted: true }))
   }
 
-  async promote(): Promise<string> {
+  async giveWay(): Promise<void> {
     const { side } = this
-    if (!side.device.isPrimary) await side.locked(() => this.primary.advance('holder'))
-    if (!side.device.isPrimary) throw new Error('waiting for the mirror to catch up')
-    if (side.drbd.sizeBytes < side.drbd.imageBytes) await side.locked(() => this.#grow())
-    return side.drbd.path
+    const { isConsistent } = await this.#load()
+    if (!this.isDistrusted || side.status) return
+    await side.locked(() => side.createMetadata({ isConsistent, isAlone: false, isOutdated: true }, side.note))
+  }
+
+  async lead(): Promise<void> {
+    const { side } = this
+    await this.#load()
+    if (side.status?.role === 'primary') return
+    await this.#reopen(() => this.primary.open())
+  }
+
+  async follow(): Promise<void> {
+    await this.#load()
+    if (this.side.status?.role !== 'standby') await this.#reopen(() => this.standby.open())
+  }
+
+  async attach(): Promise<string> {
+    const { side } = this
+    const { image } = side.held
+    const isSettled = (): boolean => side.status?.isServing !== false || side.held.role !== 'primary'
+    if (!image.isMounted) await side.until(isSettled, servingMs)
+    if (!side.status?.isServing && !image.isMounted) throw new Error('waiting for the mirror to connect, or for quorum')
+    const sizeBytes = imageBytesFor(image.record.sizeBytes)
+    if (this.#device?.sizeBytes === sizeBytes) return this.#device.path
+    // Not under the lock, because it waits for the standby as a flush does.
+    if (side.header!.geometry.sizeBytes < sizeBytes) await side.request('grow', { sizeBytes })
+    this.#device = { path: await side.node.attachDevice(side.deviceFile), sizeBytes }
+    return this.#device.path
   }
 
   async abort(): Promise<void> {
     const { side } = this
-    await side.open()
+    await side.node.attach()
     await side.locked(async () => {
-      if (!side.status()?.isPrimary) return
-      // Without a peer nothing blocks, and the last writes must reach the disk as they do without DRBD.
-      if (modeOf(side.held.volume) === 'copied' && side.device.link === 'down' && !side.device.isFrozen) return
-      this.#upBytes = undefined
-      await side.disconnect()
-      const users = side.held.users()
-      // This keeps the pods from being restarted. It cannot finish before the thaw, so the holder repeats it afterwards.
-      void succeeds(side.held.killUsers())
-      // No process may see a frozen write succeed: the new primary does not have it.
-      for (const { freezer } of users) killWithoutWaiting(dirname(freezer))
-      await side.drbd.failIo()
+      const { status } = side
+      // Nothing blocks such a primary, and a handover to a copy needs its last writes on disk.
+      const isUnblocked = status?.isServing && !status.route && !status.isDiskFull
+      if (status?.role === 'primary' && !isUnblocked) await this.primary.abort()
     })
-  }
-
-  async demote(): Promise<void> {
-    const { side } = this
-    if (!side.device.isPrimary) return
-    if (!side.device.isFrozen) return side.locked(() => side.drbd.demote())
-    await this.#clearAborted()
-    await this.up()
   }
 
   async down(): Promise<void> {
     const { side } = this
-    this.forgetOffers()
-    if (!side.note.hasMetadata || (await this.isMissing())) return side.close()
-    await side.open()
+    await this.#load()
+    await side.node.detachDevice(side.deviceFile)
+    this.#device = undefined
     await side.locked(async () => {
-      this.#upBytes = undefined
-      await side.disconnect()
-      await side.drbd.down()
-      side.close()
-      await side.write({ endpoints: undefined })
-      await side.node.guardPorts()
+      if (side.status) await side.request('close', {})
+      await side.load()
     })
   }
 
-  /** The peer outdates itself, so that the primary goes on without quorum. The primary unmounts while it still has a network. */
+  async remove(): Promise<void> {
+    const { side } = this
+    const { image, role, volume } = side.held
+    await this.down()
+    await side.locked(async () => {
+      if (role === 'primary' && trustsPeer(side.state)) await this.primary.fence()
+      if (role !== side.held.role) throw new Error("this node's role has changed")
+      // One write, because metadata that survived a plain mount would call different disks equal.
+      const isFormatted = image.record.isFormatted || volume.status.populated
+      await image.note({ isLayered: false, isFormatted, notes: { mirror: undefined } })
+    })
+  }
+
+  /** The primary unmounts while it still has a network. A standby says that it leaves, so that its primary needs no quorum. */
   async shutDown(): Promise<void> {
     const { side } = this
-    if (!this.isUp) return
+    const { held } = side
+    if (!side.header) return
+    if (held.role === 'mirror') {
+      await side.until(() => side.status?.link === 'in-sync' || side.state.mirror?.state !== 'current', leavingMs)
+      await side.locked(async () => side.status?.role === 'standby' && this.isConnected && side.request('leave', {}))
+    } else if (side.status?.isServing === false) await this.abort()
     this.#isShutDown = true
-    if (side.device.isPrimary) await this.#unmount()
-    await side.locked(async () => {
-      if (side.device.isPrimary) await side.drbd.demote()
-      this.#upBytes = undefined
-      await side.disconnect('gracefully')
+    await held.exclusively(async () => {
+      await held.killUsers()
+      await held.unmount()
+      await this.down()
     })
-    side.held.wake()
   }
 
   resume(): void {
     this.#isShutDown = false
   }
 
-  /** The pods have stopped, unless frozen writes block them. */
-  async #unmount(): Promise<void> {
+  async #reopen(open: () => Promise<void>): Promise<void> {
     const { side } = this
     const { held } = side
-    if (side.device.isFrozen) await this.abort()
-    await held.exclusively(async () => {
+    if (this.#isShutDown) throw new Error('the machine is shutting down')
+    // The mirror process has died or closed the volume, so this mount only returns errors.
+    if (held.image.isMounted) {
+      held.log.warn('the mirror has stopped; restarting the pods, and mounting the volume again')
       await held.killUsers()
       await held.unmount()
-    })
-  }
-
-  async #attach(): Promise<void> {
-    const { side } = this
-    if (!side.note.hasMetadata) {
-      await side.drbd.createMetadata(side.isOrigin ? 'origin' : 'empty')
-      await side.write({ hasMetadata: true })
     }
-    const device = side.status()
-    if (device && (device.isPrimary || device.disk !== 'failed')) return
-    // A disk that failed under a secondary has missed writes, and its metadata may not say so.
-    if (device) await side.write({ ticket: crypto.randomUUID() })
-    if (side.note.ticket) await side.write({ needsFullResync: true })
-    await side.disconnect()
-    await side.attach()
+    await this.down()
+    await side.locked(open)
+    this.opened()
   }
 
-  /** An aborted device cannot be attached again. It has to be removed, and its users first. */
-  async #clearAborted(): Promise<void> {
+  /** Gives the image metadata if it has none. */
+  #load(): Promise<Header> {
     const { side } = this
-    await this.abort()
-    await side.held.killUsers()
-    await side.held.unmount()
-    await side.locked(() => side.drbd.down())
+    return side.locked(async () => (await side.load()) ?? side.createMetadata(this.#firstCondition()))
   }
 
-  async #grow(): Promise<void> {
-    const { device, drbd, state } = this.side
-    if (device.link === 'in-sync') await drbd.grow('connected')
-    else if (!state.mirror && !device.isFrozen) await drbd.grow('alone')
+  #firstCondition(): DiskCondition {
+    const { state, held } = this.side
+    const { isFormatted, primaryEpoch, sealedAt, notes } = held.image.record
+    if (held.role === 'primary') {
+      const isConsistent = !state.populated || isFormatted === true
+      // An image that has lost its metadata may have a current standby, whatever a stale Volume says.
+      return { isConsistent, isOutdated: false, isAlone: isConsistent && !trustsPeer(state) && !notes?.mirror }
+    }
+    const mayBeAhead = primaryEpoch !== undefined && sealedAt === undefined
+    return { isConsistent: mayBeAhead, isOutdated: mayBeAhead, isAlone: mayBeAhead }
   }
 }

@@ -1,31 +1,30 @@
-import { modeOf } from '../../../../../api/object/volume-kind.ts'
-import { Backoff } from '../../../../../mesh/clock/backoff.ts'
+import type { VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import type { HeldVolume, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
-import { succeeds } from '../image/program.ts'
-import { force, isConnected, mayForce, mayPromote } from './decisions.ts'
-import { divergedVersions, keepDiverged, openDiverged } from './diverged.ts'
+import { force, isConnected, mayPromote } from './decisions.ts'
+import { divergedVersions, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
 import { forcedLoss } from './lost-period.ts'
-import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
+import { Pairing } from './pairing.ts'
+import type { MirrorMessage } from './peer-rpc.ts'
 import { Primary } from './primary.ts'
-import { answerOffer, answerTicket } from './secondary.ts'
 import { type MirrorNode, Side } from './side.ts'
-import type { DeviceStatus } from './status.ts'
+import { Standby } from './standby.ts'
+import { WeeklyCheck } from './weekly-check.ts'
 
 /** A mirrored volume on this node. It has its own reconciler, because the holder's may be blocked by the frozen filesystem. */
 export class MirroredVolume implements VolumeHooks {
   readonly layer: MirrorLayer
   readonly #side: Side
   readonly #primary: Primary
+  readonly #standby: Standby
+  readonly #pairing: Pairing
+  readonly #check: WeeklyCheck
   #error: string | undefined
   #lastSeen = ''
-  #isDiverged = false
   #opening: Promise<void> | undefined
-  readonly #asking = new Backoff({ firstMs: 5000, maxMs: 300_000 })
-  #nextAskMs = 0
   readonly #reconciler = new Reconciler({
     reconcile: () => this.#side.locked(() => this.#run()),
     failed: ({ message }) => {
@@ -37,8 +36,11 @@ export class MirroredVolume implements VolumeHooks {
 
   constructor(node: MirrorNode, held: HeldVolume) {
     this.#side = new Side(node, held)
-    this.#primary = new Primary(this.#side, () => this.layer.isUp)
-    this.layer = new MirrorLayer(this.#side, this.#primary, () => this.#wake())
+    this.#primary = new Primary(this.#side)
+    this.#standby = new Standby(this.#side)
+    this.#pairing = new Pairing(this.#side)
+    this.#check = new WeeklyCheck(this.#side)
+    this.layer = new MirrorLayer(this.#side, this.#primary, this.#standby, () => this.volumeChanged())
   }
 
   get isStopped(): boolean {
@@ -46,81 +48,82 @@ export class MirroredVolume implements VolumeHooks {
   }
 
   async reconcile(): Promise<void> {
-    this.#wake()
+    this.volumeChanged()
     this.#opening ??= openDiverged(this.#side.node.images, this.#side.held)
     await this.#opening
   }
 
-  #wake(): void {
+  volumeChanged(): void {
+    this.#side.changed.notify()
+    if (!this.#side.status) return
     this.#reconciler.wake()
-    this.#primary.pairing.wake()
+    this.#pairing.reconciler.wake()
   }
 
-  /** Some DRBD device has changed. A fencing is never skipped, even if the device looks as it did before. */
-  deviceChanged(): void {
+  /** The volume's status in the mirror process has changed, or that process has ended. */
+  statusChanged(): void {
+    const { status, held } = this.#side
+    this.#side.changed.notify()
     this.#reconciler.wake()
-  }
-
-  async answer(from: string, message: MirrorMessage): Promise<MirrorResponse> {
-    const side = this.#side
-    if (message.kind === 'ready') {
-      if (from === side.state.mirror?.peer) this.#primary.peerIsReady()
-      return {}
-    }
-    return side.locked(async () => {
-      if (!this.layer.isUp || this.isStopped) throw new Error(`node ${side.node.name} has not set up its image yet`)
-      if (message.kind === 'ticket') return answerTicket(side, from, message.returned)
-      if (!this.#isDiverged && (await answerOffer(side, from, message)) === 'accepted') {
-        this.layer.offerAccepted()
-        return {}
-      }
-      if (!this.#isDiverged) void this.#keepDiverged()
-      throw new Error(`both nodes have written, and node ${side.node.name} is setting its version aside`)
+    const now = status && { role: status.role, link: isConnected(status) ? status.link : 'absent' }
+    const seen = now ? [now.role, now.link, status.isServing, status.route?.remote].join() : ''
+    if (seen === this.#lastSeen) return
+    this.#lastSeen = seen
+    held.log.info('the mirror has changed its state', {
+      ...(now ?? { role: 'closed' }),
+      isAlone: status?.header.isAlone,
+      problem: (status?.stopReason ?? status?.linkProblem)?.message,
     })
+    this.#pairing.reconciler.wake()
+    held.wake()
+  }
+
+  async answer(from: string, message: MirrorMessage): Promise<void> {
+    if (message.kind === 'offer') await this.#side.locked(() => this.#standby.answer(from, message))
+    else if (from === this.#side.state.mirror?.peer) this.#pairing.standbyIsReady()
   }
 
   isFlushed(to: string): boolean {
-    const device = this.#side.status()
-    const isSettled = device?.link === 'in-sync' && !device.isPrimary && this.#primary.isConfirmed
-    return isSettled && isCurrentPeer(this.#side.state, to)
+    const { status, state, held } = this.#side
+    return status?.role === 'primary' && status.link === 'in-sync' && !held.image.isMounted && isCurrentPeer(state, to)
   }
 
   force(): Promise<{ epoch: number }> {
     const side = this.#side
     return side.locked(async () => {
-      const forced = force(side.state, side.node.name, side.device)
+      const { state, node, held } = side
+      const header = await side.load()
+      if (!header) throw new Error(`the mirror on node ${node.name} is not set up yet`)
+      const forced = force(state, node.name, { header, link: side.status?.link ?? 'absent' }, held.seal !== undefined)
       if ('refusal' in forced) throw new Error(forced.refusal)
-      // A sealed primary may write again only in a new epoch.
-      const epoch = side.held.seal ? forced.epoch + 1 : forced.epoch
-      const mirror = { ...side.note, ...forced.note, forcedEpoch: epoch, aloneEpoch: epoch }
-      const takesOver = side.state.primary !== side.node.name
-      const notes = { mirror, ...(takesOver && { loss: forcedLoss(side.state, epoch, Date.now()) }) }
-      await side.disconnect()
-      await side.held.image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined, notes })
-      side.held.log.warn('an administrator forced this node to be the primary', { epoch })
-      this.#wake()
-      side.held.wake()
+      const { epoch } = forced
+      const loss = state.primary !== node.name && { loss: forcedLoss(state, epoch, Date.now()) }
+      if (side.status) await side.request('disconnect', {})
+      const notes = { mirror: { ...side.note, forced }, ...loss }
+      await held.image.note({ epoch, primaryEpoch: epoch, sealedAt: undefined, notes })
+      held.log.warn('an administrator forced this node to be the primary', { epoch })
+      this.volumeChanged()
+      held.wake()
       return { epoch }
     })
   }
 
   report(): Partial<HolderReport> {
-    const side = this.#side
-    const device = side.status()
-    const diverged = divergedVersions(side.node.images, side.held.name)
+    const { node, held, state, status, header, note } = this.#side
+    const diverged = divergedVersions(node.images, held.name)
     const kept = diverged.length > 0 ? { diverged } : {}
-    const { stored } = this.layer
-    if (stored)
-      return {
-        mirror: { state: mayForce(stored) ? 'disconnected' : 'resyncing', isBehind: !mayPromote(stored, side.note) },
-        ...kept,
-      }
-    if (!device || !this.layer.isUp || modeOf(side.held.volume) === 'copied') return kept
-    const { pairingError } = this.#primary
-    const error = this.#error ?? pairingError
-    const state = this.#isDiverged ? 'split-brain' : reportedState(device)
-    const mirror = { state, resyncPercent: device.resyncPercent, isBehind: !mayPromote(device, side.note) } as const
-    return { mirror: { ...mirror, ...(pairingError && { pairingError }) }, ...kept, ...(error && { error }) }
+    if (!header || !state.mirror || !held.image.record.isLayered) return kept
+    const pairingError = this.#pairing.error
+    const diskError = status?.isDiskFull ? 'its disk is full; free some space there' : status?.stopReason?.message
+    const error = (diskError && `the mirror on node ${node.name} waits: ${diskError}`) ?? this.#error ?? pairingError
+    const mirror = {
+      state: this.#standby.isDiverged ? 'split-brain' : header.isConsistent ? reportedState(status) : 'resyncing',
+      resyncPercent: status?.resyncPercent,
+      isBehind: !mayPromote(header) || status?.stopReason !== undefined,
+      ...(held.role === 'primary' && note.check?.last),
+      ...(pairingError && { pairingError }),
+    } as const
+    return { mirror, ...kept, ...(error && { error }) }
   }
 
   shutDown(): Promise<void> {
@@ -132,55 +135,21 @@ export class MirroredVolume implements VolumeHooks {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#reconciler.stop(), this.#primary.pairing.stop()])
+    await Promise.all([this.#reconciler.stop(), this.#pairing.reconciler.stop()])
   }
 
   async #run(): Promise<Requeue> {
-    if (!this.layer.isUp) return
-    const { held, device } = this.#side
-    const { link, disk, isPrimary, isFrozen } = device
-    if (isPrimary || isConnected(device)) this.layer.forgetOffers()
-    const seen = [link, disk, isPrimary, isFrozen].join()
-    if (seen !== this.#lastSeen) {
-      this.#lastSeen = seen
-      held.log.info('the mirror has changed its state', { link, disk, isPrimary, isFrozen })
-      this.#primary.pairing.wake()
-      if (link === 'in-sync') held.wake()
-    }
-    const requeue = await (held.role === 'mirror' ? this.#follow(device) : this.#primary.advance('event'))
+    const isPrimary = this.#side.held.role === 'primary'
+    const delayMs = await (isPrimary ? this.#primary : this.#standby).advance()
     this.#error = undefined
-    return requeue
-  }
-
-  async #follow({ disk, link, isPrimary }: DeviceStatus): Promise<Requeue> {
-    const side = this.#side
-    if (disk === 'failed' && !isPrimary) {
-      await side.write({ ticket: 'disk error' })
-      throw new Error(`the mirror on node ${side.node.name} has a disk error; check the disk, then restart Skein there`)
-    }
-    if (link === 'in-sync') this.#asking.reset()
-    if (link !== 'down' || isPrimary) return
-    if (performance.now() >= this.#nextAskMs) {
-      this.#nextAskMs = performance.now() + this.#asking.nextMs()
-      // A primary that is away makes its offer when it returns.
-      void succeeds(side.ask(side.state.primary, { kind: 'ready' }))
-    }
-    return this.#nextAskMs - performance.now()
-  }
-
-  async #keepDiverged(): Promise<void> {
-    const { node, held } = this.#side
-    this.#isDiverged = true
-    await keepDiverged(node.images, held).catch(({ message }: Error) => {
-      held.log.error("this node's version of the volume was not set aside", { error: message })
-    })
-    this.#isDiverged = false
-    held.wake()
+    return delayMs ?? this.#check.advance()
   }
 }
 
-function reportedState({ isFrozen, link, disk }: DeviceStatus): NonNullable<HolderReport['mirror']>['state'] {
-  if (isFrozen) return 'frozen'
-  if (link === 'resyncing' || disk === 'inconsistent') return 'resyncing'
-  return link === 'in-sync' ? 'in-sync' : 'disconnected'
+/** Of a consistent image. A standby stays promotable while it is only compared, so that does not count as a resync. */
+function reportedState(status: VolumeStatus | undefined): NonNullable<HolderReport['mirror']>['state'] {
+  if (status?.link === 'in-sync') return 'in-sync'
+  if (status?.role !== 'primary') return 'disconnected'
+  if (!status.isServing) return 'frozen'
+  return isConnected(status) ? 'resyncing' : 'disconnected'
 }

@@ -1,31 +1,28 @@
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { detachDevice } from '../../../../../mesh/mirror/service/device.ts'
+import { tryProgram } from '../../../../../mesh/program/program.ts'
 import type { Hooks } from '../../../../framework/feature.ts'
-import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.ts'
-import { drbdProgramsIn } from '../../../../payload/drbd-programs.ts'
-import { unmountBelow } from '../../../../worker/host/mount.ts'
-import { loopsBelow, releaseImages } from '../image/loop.ts'
-import { Drbd } from './drbd.ts'
-import { isModuleOurs, releaseModule } from './host.ts'
-import { guardScript } from './port-guard.ts'
+import { signal } from '../../../../payload/processes.ts'
+import { mountsBelow } from '../../../../worker/host/mount.ts'
+import { releaseImages } from '../image/loop.ts'
+import { mirrorProcessesOf, processDirectoryOf } from './process.ts'
+import { deviceFileIn } from './side.ts'
 
-/** Removes the DRBD devices of the images below a folder. No pod may be using them. */
-export async function removeDevices(workerDirectory: string, folder: string): Promise<void> {
-  if (!isModuleOurs() || !existsSync(folder)) return
-  const resolved = realpathSync(folder)
-  const devices = loopsBelow(resolved).map((loop) => new Drbd(drbdProgramsIn(workerDirectory), loop, resolved))
-  const configured: Drbd[] = []
-  for (const device of devices) if (device.status() && !(await device.isForeign())) configured.push(device)
-  for (const device of configured) if (device.status()?.isFrozen) await device.failIo()
-  unmountBelow([resolved])
-  for (const device of configured) await device.down()
-}
+/** An unmount would wait for ever if the standby has gone, because no agent lets the primary continue alone. */
+const flushMs = 10_000
 
 /** The images stay. */
-export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory, payload) => {
-  if (existsSync(drbdProgramsIn(directory.worker).drbdsetup)) {
-    await removeDevices(directory.worker, directory.volumeImages)
-    await releaseModule()
-    await new NftProgram(payload && packedNft(payload)).run(guardScript([]))
-  }
+export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory) => {
+  const images = existsSync(directory.volumeImages) ? [realpathSync(directory.volumeImages)] : []
+  const folders = images.flatMap((parent) => readdirSync(parent).map((name) => join(parent, name)))
+  const mounts = mountsBelow(images)
+  const mirrored = folders.filter((folder) => mounts.includes(deviceFileIn(folder)))
+  await Promise.all(mirrored.map((folder) => tryProgram(['sync', '-f', join(folder, 'mount')], { timeoutMs: flushMs })))
+  const processDirectory = processDirectoryOf(directory)
+  signal(mirrorProcessesOf(processDirectory), 'SIGKILL')
+  for (const folder of mirrored) await detachDevice(deviceFileIn(folder))
   await releaseImages(directory.volumeImages)
+  await rm(processDirectory, { recursive: true, force: true })
 }

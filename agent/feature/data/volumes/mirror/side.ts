@@ -1,95 +1,89 @@
-import { modeOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { join } from 'node:path'
+import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
+import { Signal } from '../../../../../mesh/concurrency/signal.ts'
+import type { Header } from '../../../../../mesh/mirror/header.ts'
+import type { Route, VolumeFiles, VolumeRequests, VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { Image, ImageStore } from '../image/image.ts'
+import { imageFileIn } from '../image/image-file.ts'
 import type { MirrorNote } from './decisions.ts'
-import type { Drbd } from './drbd.ts'
-import type { Endpoints } from './endpoints.ts'
-import type { StoredDisk } from './metadata.ts'
-import type { MirrorMessage, MirrorResponse } from './peer-rpc.ts'
-import type { DeviceStatus } from './status.ts'
+import type { MirrorMessage } from './peer-rpc.ts'
+import type { CheckNote } from './weekly-check.ts'
+
+export type DiskCondition = Pick<Header, 'isConsistent' | 'isOutdated' | 'isAlone'>
 
 /** What mirrors need of their node. */
 export interface MirrorNode {
   name: string
   images: ImageStore
-  /** Prepares the host at first use. */
-  deviceOf(image: Image): Promise<Drbd>
-  /** See `BlockLayer.isMissing`. */
-  lacksDrbd(): Promise<boolean>
-  readMetadata(image: Image): Promise<StoredDisk>
-  ask(node: string, volume: string, message: MirrorMessage): Promise<MirrorResponse>
+  /** Why this machine cannot serve a mirror, if it cannot. */
+  obstacle(): Promise<string | undefined>
+  /** Resolves once `status` is known. Starts no process. */
+  attach(): Promise<void>
+  /** Undefined unless the mirror process has the volume open. */
+  status(volume: string): VolumeStatus | undefined
+  /** Starts the mirror process if it does not run. */
+  request<Name extends keyof VolumeRequests>(name: Name, volume: string, parameters: VolumeRequests[Name]): Promise<void>
+  createMetadata(files: VolumeFiles, image: DiskCondition & { volumeId: string }): Promise<Header>
+  readHeader(metadata: string): Promise<Header | undefined>
+  attachDevice(file: string): Promise<string>
+  detachDevice(file: string): Promise<void>
+  ask(node: string, volume: string, message: MirrorMessage): Promise<void>
   /** Throws if the two nodes have no suitable addresses. */
-  endpointsTo(node: string, slot: number): Endpoints | Promise<Endpoints>
+  routeTo(node: string): Promise<Route>
   /** The storage network that the mirror with this node must use. */
-  networkTo?(node: string): string | undefined
-  /** Updates the firewall from the notes of all images. */
-  guardPorts(): Promise<void>
+  networkTo(node: string): string | undefined
 }
 
 export interface StoredNote extends MirrorNote {
-  hasMetadata?: boolean
-  /** The generations of discarded metadata. The data still descends from them, although DRBD does not know how. */
-  discarded?: string[]
-  /** A resync was cut short by a reboot or a disk error, which may have lost blocks that DRBD counts as copied. */
-  needsFullResync?: boolean | undefined
-  endpoints?: Endpoints | undefined
+  /** See `BlockLayer.distrust`. */
+  isDistrusted?: boolean | undefined
+  check?: CheckNote | undefined
 }
 
 export const noteOf = (image: Image): StoredNote => image.record.notes?.mirror ?? {}
 
-/** One node's half of a mirror: its device and its note on disk, in either role. */
+/** The FUSE file below a primary's loop device. */
+export const deviceFileIn = (directory: string): string => join(directory, 'mirror-device')
+
+export const filesIn = (directory: string): VolumeFiles => ({
+  image: imageFileIn(directory),
+  metadata: join(directory, 'mirror'),
+})
+
+/** One node's half of a mirror, in either role: its state in the mirror process, its metadata and its note. */
 export class Side {
-  #drbd: Drbd | undefined
+  /** Notified when the status or the Volume may have changed. */
+  readonly changed = new Signal()
   readonly #mutex = new KeyedMutex()
+  #closedHeader: Header | undefined
 
   constructor(
     readonly node: MirrorNode,
     readonly held: HeldVolume,
   ) {}
 
-  async open(): Promise<void> {
-    if (this.#drbd) return
-    const drbd = await this.node.deviceOf(this.held.image)
-    if (await drbd.isForeign())
-      throw new Error(`another program uses ${drbd.path}: remove its DRBD devices from node ${this.node.name}`)
-    this.#drbd = drbd
+  /** Undefined while the volume is closed. */
+  get status(): VolumeStatus | undefined {
+    return this.node.status(this.held.name)
   }
 
-  /** The loop device may go to another image next, and the DRBD device's number with it. */
-  close(): void {
-    this.#drbd = undefined
-  }
-
-  get drbd(): Drbd {
-    return this.#drbd ?? this.#throwNotUp()
-  }
-
-  /** Undefined while the device is not set up. */
-  status(): DeviceStatus | undefined {
-    return this.#drbd?.status()
-  }
-
-  get device(): DeviceStatus {
-    return this.status() ?? this.#throwNotUp()
+  /** Undefined if the volume is closed and `load` has not succeeded since. */
+  get header(): Header | undefined {
+    return this.status?.header ?? this.#closedHeader
   }
 
   get state(): VolumeState {
     return this.held.volume.status
   }
 
-  /** A handover to a copy needs the filesystem for the last transfer, so the device stays writable. */
-  get isSealed(): boolean {
-    return this.held.seal !== undefined && modeOf(this.held.volume) === 'mirrored'
+  get files(): VolumeFiles {
+    return filesIn(this.held.image.directory)
   }
 
-  /** Whether the image has the volume's data even without a resync. */
-  get isOrigin(): boolean {
-    return this.held.role === 'primary' && (!this.state.populated || this.held.image.record.isFormatted === true)
-  }
-
-  async storedDisk(): Promise<StoredDisk | undefined> {
-    return this.note.hasMetadata ? this.node.readMetadata(this.held.image) : undefined
+  get deviceFile(): string {
+    return deviceFileIn(this.held.image.directory)
   }
 
   get note(): StoredNote {
@@ -100,31 +94,50 @@ export class Side {
     return this.held.image.note({ notes: { mirror: { ...this.note, ...change } } })
   }
 
-  /** Every change of the device or the note happens under this lock. `work` must not touch the filesystem, which may be frozen. */
+  /** Returns the present header, or undefined if the image has no metadata. A file without a note is left over. */
+  async load(): Promise<Header | undefined> {
+    await this.node.attach()
+    if (this.status) return this.status.header
+    const { metadata } = this.files
+    this.#closedHeader = undefined
+    if (!this.held.image.record.notes?.mirror) return undefined
+    this.#closedHeader = await this.node.readHeader(metadata).catch(({ message }: Error) => {
+      throw new Error(`${message}. If the file is damaged, delete ${metadata}, and Skein compares the two images again`)
+    })
+    return this.#closedHeader
+  }
+
+  /** Gives the closed image a new identity, so that the next connection compares all of it. Replaces the note. */
+  async createMetadata(condition: DiskCondition, note: StoredNote = {}): Promise<Header> {
+    const header = await this.node.createMetadata(this.files, { ...condition, volumeId: this.held.name })
+    await this.held.image.note({ notes: { mirror: note } })
+    this.#closedHeader = header
+    return header
+  }
+
+  request<Name extends keyof VolumeRequests>(name: Name, parameters: VolumeRequests[Name]): Promise<void> {
+    // The process changes the header from now on, and may die before this node has seen how.
+    this.#closedHeader = undefined
+    return this.node.request(name, this.held.name, parameters)
+  }
+
+  openPrimary(isForced = false): Promise<void> {
+    return this.request('openPrimary', { ...this.files, device: this.deviceFile, epoch: this.state.epoch, isForced })
+  }
+
+  /** Every request and every change of the note happens under this lock. `work` must not touch the filesystem, which may be frozen. */
   locked<T>(work: () => Promise<T>): Promise<T> {
-    return this.#mutex.run('device', work)
+    return this.#mutex.run('mirror', work)
   }
 
-  ask(node: string, message: MirrorMessage): Promise<MirrorResponse> {
+  /** Resolves to whether the condition became true in time. */
+  async until(isReady: () => boolean, limitMs: number): Promise<boolean> {
+    const endMs = performance.now() + limitMs
+    while (!isReady() && performance.now() < endMs) await this.changed.next(endMs - performance.now())
+    return isReady()
+  }
+
+  ask(node: string, message: MirrorMessage): Promise<void> {
     return this.node.ask(node, this.held.name, message)
-  }
-
-  attach(): Promise<void> {
-    return this.drbd.attach(this.held.volume.spec.policy.rateBytesPerSecond)
-  }
-
-  async connect(peer: string, endpoints: Endpoints, secret: string): Promise<void> {
-    await this.write({ peer, endpoints })
-    await this.node.guardPorts()
-    await this.drbd.connect(endpoints, secret)
-  }
-
-  async disconnect(how: 'gracefully' | 'abruptly' = 'abruptly'): Promise<void> {
-    const { endpoints } = this.note
-    if (endpoints && (this.status()?.link ?? 'down') !== 'down') await this.drbd.disconnect(endpoints, how)
-  }
-
-  #throwNotUp(): never {
-    throw new Error(`the mirror on node ${this.node.name} is not set up yet`)
   }
 }

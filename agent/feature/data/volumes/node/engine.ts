@@ -20,6 +20,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
+import { mirrorObstacle } from '../mirror/host.ts'
 import { NodeShares } from '../sharing/node-shares.ts'
 import { untilDrained } from '../shutdown/drain.ts'
 import { handoverWarnings } from '../shutdown/outcome.ts'
@@ -63,7 +64,9 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   // A recovery changes only the generation. A second restore of the same snapshot changes only the node's key.
   const timeline = `${node.keyring.operations.generation}/${mesh.links.self}`
   const logId = `${timeline}/${await logIdOf(node.directory.operationsLog)}`
-  const { membership } = node.cluster
+  const { membership, levels } = node.cluster
+  const hasFuse = !(await mirrorObstacle())
+  const canMirror = (): boolean => hasFuse && levels.isConfirmed
   const isKnown = (name: string) => Boolean(membership.nodeNamed(name) ?? membership.awaitedNamed(name))
   const own = new NodeHolders(
     {
@@ -75,6 +78,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       timeline,
       logId,
       isKnown,
+      canMirror,
       volumes,
       makeRoom: async (need) =>
         images.isAvailable ? users.diskSpace?.makeRoom(node.directory.volumeImages, need) : undefined,
@@ -111,6 +115,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     images,
     client,
     () => nodeOf(nodeName),
+    canMirror,
     () => {
       for (const held of own.holders.values()) held.wake()
     },

@@ -172,16 +172,16 @@ test('a copy that is older than the whole lineage does not keep the primary from
   expect((await scene.run())?.error).toBeUndefined()
 })
 
-test('an orphan below DRBD is a source if it has never had a peer', async () => {
+test('an orphan below a mirror is a source if it has never had a peer', async () => {
   await scene.node.stop()
   const read = () =>
     orphanData({ images: scene.images, nodeName: 'a', held: () => undefined }, 'v', 'shop/data').catch(String)
   await image().note({ isLayered: true })
   expect(await read()).toContain('still mounted')
   await image().close()
-  await image().note({ notes: { mirror: { hasMetadata: true, peer: 'b' } } })
+  await image().note({ notes: { mirror: { peer: 'b' } } })
   expect(await read()).toContain('part of a mirror')
-  await image().note({ notes: { mirror: { hasMetadata: true } } })
+  await image().note({ notes: { mirror: {} } })
   expect(await read()).toHaveProperty('source')
   expect(image().record.notes?.mirror).toBeUndefined()
 })

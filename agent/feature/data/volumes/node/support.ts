@@ -9,9 +9,10 @@ import { publishedFreeBytes } from '../holder/decisions.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { imageObstacle } from '../image/host-support.ts'
 import type { ImageStore } from '../image/image.ts'
-import { isDrbdUsable } from '../mirror/host.ts'
 import { hasNfsClient } from '../sharing/host.ts'
 
+/** The confirmation of an upgrade has no event. It is read from this node's own log. */
+const confirmationCheckMs = 5000
 const noDisk = { bavail: 0, blocks: 0, bsize: 0 }
 
 /**
@@ -23,6 +24,7 @@ export function supportPublisher(
   images: Pick<ImageStore, 'isAvailable'>,
   client: Client,
   ownNode: () => KubernetesObject | undefined,
+  canMirror: () => boolean,
   published: () => void,
 ): Reconciler {
   let holdsImages: boolean | undefined
@@ -32,8 +34,9 @@ export function supportPublisher(
     async reconcile() {
       holdsImages ??= node.payload !== undefined && !(await imageObstacle())
       shares ??= node.replicatedUsers.fileServers !== undefined && (await hasNfsClient())
+      const isConfirmed = node.cluster.levels.isConfirmed
       const modes: VolumeMode[] = holdsImages ? ['copied'] : []
-      if (holdsImages && (await isDrbdUsable())) modes.push('mirrored')
+      if (holdsImages && canMirror()) modes.push('mirrored')
       const { volumeImages } = node.directory
       const { diskSpace } = node.replicatedUsers
       const removableBytes = images.isAvailable && diskSpace ? await diskSpace.removableBytes(volumeImages) : 0
@@ -49,10 +52,12 @@ export function supportPublisher(
         storageNetwork,
         shares: shares || undefined,
       } satisfies VolumeSupport)
-      if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return
+      const delayMs = isConfirmed ? undefined : confirmationCheckMs
+      if (ownNode()?.metadata?.annotations?.[volumeSupportAnnotation] === text) return delayMs
       const patch = { metadata: { annotations: { [volumeSupportAnnotation]: text } } }
       await client.resource(nodes).patch(node.assignment.nodeName, patch, { type: 'merge' })
       published()
+      return delayMs
     },
     failed: ({ message }) => node.log.debug('the room for volumes was not published; trying again', { error: message }),
     retry: { firstMs: 1000, maxMs: 60_000 },

@@ -26,10 +26,10 @@ export async function orphanData(
   const { record } = image
   const owner = `${record.claim.namespace}/${record.claim.name}`
   if (owner !== pvc) throw new Error(`the image ${volume} belonged to the PVC ${owner}: name that PVC`)
-  // On a single server, DRBD has never had a peer that could overwrite the image or share its UUID.
+  // On a single server, the image has never had a standby that could overwrite the image or share its UUID.
   if (record.isLayered && record.mode === 'copied' && record.primaryEpoch !== undefined && !noteOf(image).peer) {
     if (image.isMounted)
-      throw new Error('the image is still mounted through DRBD: reboot the server, and run this command again')
+      throw new Error('the image is still mounted through its mirror: reboot the server, and run this command again')
     await image.note({ isLayered: false, notes: { mirror: undefined } })
   } else if (record.isLayered)
     throw new Error(

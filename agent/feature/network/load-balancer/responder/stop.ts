@@ -1,37 +1,25 @@
 /** Ends the responder, also without a running agent. */
-import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { packedNft } from '../../../../network/nftables/nft-program.ts'
 import type { Payload } from '../../../../payload/payload.ts'
-import { signal } from '../../../../payload/processes.ts'
+import { processesNamed, signal } from '../../../../payload/processes.ts'
 import { setForwarding } from './connection-handover.ts'
 import { ResponderFiles, responderName } from './files.ts'
 
 const exitWithinMs = 5000
 
-/** Includes a responder that is still starting, and those of earlier releases that still relay connections. */
-function respondersOf({ directory }: ResponderFiles, among = readdirSync('/proc').map(Number)): number[] {
-  return among.filter((pid) => {
-    try {
-      const words = pid > 0 ? readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0') : []
-      return words[0] === responderName && words.includes(directory)
-    } catch {
-      // It has exited.
-      return false
-    }
-  })
-}
-
 /** Other nodes take the addresses at once. Removes the bid keys too. */
 export async function stopResponder(files: ResponderFiles): Promise<void> {
   if (!existsSync(files.directory)) return
-  let pids = respondersOf(files)
+  // Includes a responder that is still starting, and those of earlier releases that still relay connections.
+  let pids = processesNamed(responderName, files.directory)
   signal(pids, 'SIGTERM')
   // The process may be the child of an earlier agent, so there is no exit event.
   for (const endMs = performance.now() + exitWithinMs; pids.length > 0 && performance.now() < endMs;) {
     await Bun.sleep(20)
-    pids = respondersOf(files, pids)
+    pids = processesNamed(responderName, files.directory, pids)
   }
   signal(pids, 'SIGKILL')
   for (const name of readdirSync(files.directory)) rmSync(join(files.directory, name), { force: true })

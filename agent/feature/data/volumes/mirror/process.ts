@@ -1,0 +1,154 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { within } from '../../../../../mesh/clock/deadline.ts'
+import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
+import type { Logger } from '../../../../../mesh/logger/logger.ts'
+import { connectMirror } from '../../../../../mesh/mirror/service/client.ts'
+import type { MirrorControl, VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
+import { startProgram } from '../../../../../mesh/program/program.ts'
+import { isCompiled } from '../../../../../mesh/thread/thread.ts'
+import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
+import { processesNamed, signal } from '../../../../payload/processes.ts'
+import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
+import { succeeds } from '../image/program.ts'
+import { loadFuse } from './host.ts'
+
+const processName = 'skein-mirror'
+const dialEveryMs = 50
+const probeEveryMs = 10_000
+/** A process that is silent for this long hangs. Killing it restarts the pods of every mirrored volume, so a slow disk must not suffice. */
+const silenceMs = 60_000
+
+/** In memory, so that a boot forgets it. */
+export const processDirectoryOf = ({ worker }: Pick<DataDirectory, 'worker'>): string =>
+  `${stateDirectoryOf(resolve(worker))}-mirror`
+
+const socketIn = (directory: string): string => join(directory, 'control.sock')
+
+/** The agent's connection to the node's mirror process, which runs only while a volume is open and outlives the agent. */
+export class MirrorProcess {
+  #control: MirrorControl | undefined
+  /** As last reported. It stays while the process is being upgraded. */
+  #volumes: Record<string, VolumeStatus> = {}
+  readonly #mutex = new KeyedMutex()
+  readonly #build = String(statSync('/proc/self/exe').ino)
+  #hasTriedUpgrade = false
+  readonly #supervisor = new Reconciler({
+    reconcile: () => this.#supervise(),
+    failed: ({ message }) => this.log.warn('the mirror process has a problem; trying again', { error: message }),
+    retry: { firstMs: 250, maxMs: probeEveryMs },
+  })
+
+  /** @param changed Called with a volume whose status has changed, also because the process has died. */
+  constructor(
+    private readonly directory: string,
+    private readonly log: Logger,
+    private readonly changed: (volume: string) => void,
+  ) {}
+
+  get volumes(): Readonly<Record<string, VolumeStatus>> {
+    return this.#control?.status.volumes ?? this.#volumes
+  }
+
+  /** Undefined if no process runs. */
+  attach(): Promise<MirrorControl | undefined> {
+    return this.#mutex.run('process', () => this.#connect())
+  }
+
+  /** Starts the process if it does not run. */
+  start(): Promise<MirrorControl> {
+    return this.#mutex.run('process', async () => (await this.#connect()) ?? this.#launch())
+  }
+
+  /** Leaves the process running, unless it is idle. */
+  async stop(): Promise<void> {
+    await this.#supervisor.stop()
+    const control = this.#control
+    this.#control = undefined
+    if (control) await succeeds(control.exitIfIdle().finally(() => control.close()))
+  }
+
+  async #connect(): Promise<MirrorControl | undefined> {
+    if (this.#control) return this.#control
+    const control = await this.#dial()
+    const names = new Set([...Object.keys(this.#volumes), ...Object.keys(control?.status.volumes ?? {})])
+    this.#volumes = {}
+    this.#control = control
+    if (control) {
+      control.onChange = this.changed
+      void control.ended.then(() => this.#lose(control))
+      this.#supervisor.wakeAfter(control.status.build === this.#build ? probeEveryMs : 0)
+    }
+    for (const name of names) this.changed(name)
+    return control
+  }
+
+  /** Waits for a process that is starting or being upgraded, because an absent volume makes its pods restart. */
+  async #dial(): Promise<MirrorControl | undefined> {
+    for (const endMs = performance.now() + silenceMs; performance.now() < endMs; await Bun.sleep(dialEveryMs)) {
+      const control = await connectMirror(socketIn(this.directory)).catch(() => undefined)
+      if (control || !existsSync(this.directory) || mirrorProcessesOf(this.directory).length === 0) return control
+    }
+    throw this.#kill()
+  }
+
+  #lose(control: MirrorControl): void {
+    if (this.#control !== control) return
+    this.#volumes = control.status.volumes
+    this.#control = undefined
+    this.#supervisor.wake()
+  }
+
+  async #launch(): Promise<MirrorControl> {
+    await loadFuse()
+    mkdirSync(this.directory, { recursive: true, mode: 0o700 })
+    const errorsPath = join(this.directory, 'errors')
+    const errors = (): string => (existsSync(errorsPath) ? readFileSync(errorsPath, 'utf8').trim().slice(-2000) : '')
+    if (errors()) this.log.error('the mirror process has failed; starting it again', { error: errors() })
+    rmSync(errorsPath, { force: true })
+    const { executable, argv } = this.#command()
+    startProgram([executable, ...argv.slice(1)], {
+      argv0: processName,
+      cwd: '/',
+      stdio: ['ignore', 'ignore', Bun.file(errorsPath)],
+      detached: true,
+      isUrgent: true,
+    }).unref()
+    const control = await this.#connect()
+    if (control) return control
+    throw new Error(`the mirror process did not start: ${errors() || 'an earlier one is still ending'}`)
+  }
+
+  /** The installed file may have been replaced by another release, so this names the agent's own executable. */
+  #command(): { executable: string; argv: string[] } {
+    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../main.ts')]
+    return {
+      executable: `/proc/${process.pid}/exe`,
+      argv: [processName, ...script, socketIn(this.directory), this.#build],
+    }
+  }
+
+  async #supervise(): Promise<Requeue> {
+    const control = await this.attach()
+    if (!control) return
+    if (control.status.build !== this.#build && !this.#hasTriedUpgrade) {
+      this.#hasTriedUpgrade = true
+      this.log.info('upgrading the mirror process')
+      await this.#mutex.run('process', () => this.#unlessHung(control.upgrade(this.#command())))
+    } else await this.#unlessHung(control.exitIfIdle())
+    return probeEveryMs
+  }
+
+  #unlessHung<T>(response: Promise<T>): Promise<T> {
+    return within(silenceMs, response, () => this.#kill())
+  }
+
+  /** Its volumes then return errors, and are mounted again. */
+  #kill(): Error {
+    signal(mirrorProcessesOf(this.directory), 'SIGKILL')
+    return new Error('the mirror process did not respond, and was killed')
+  }
+}
+
+export const mirrorProcessesOf = (directory: string): number[] => processesNamed(processName, socketIn(directory))
