@@ -7,7 +7,6 @@ import { output } from '../../../../../test/lab/command.ts'
 import { parseThreshold } from '../../../../worker/model/eviction-thresholds.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import { testCgroup } from '../../backup/volume/test/test-cgroup.ts'
-import { readLedger } from './ledger.ts'
 import type { SceneNode } from './test/copy-scene.ts'
 import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
@@ -58,28 +57,6 @@ test('an idle volume is silent, and a copy that misses writes learns its lag fro
   await s1.start()
   await scene.until('the entry is removed', () => scene.state().behindSince === undefined)
   await s2.untilHas('word', 'two')
-})
-
-test('a protected volume is copied before its interval while it is written, and then comes to rest', async () => {
-  await scene.create('v', { policy: { everySeconds: 10, failover: 'auto' } })
-  await untilCurrent(s1)
-  scene.bind()
-  let lastMs = 0
-  await scene.until('a version is early', async () => {
-    const word = String(lastMs)
-    writeFileSync(s1.path('word'), word, { flush: true })
-    await s2.untilHas('word', word)
-    const gapMs = (await readLedger(s2.image())).versions.at(-1)!.takenAtMs - lastMs
-    lastMs += gapMs
-    return gapMs < 7000
-  })
-  const written = async (): Promise<number> => (await s1.image().writtenBytes()) + (await s2.image().writtenBytes())
-  await scene.until('nothing is written for more than an interval', async () => {
-    const before = await written()
-    await Bun.sleep(16_000)
-    return (await written()) === before
-  })
-  expect((await s1.report()).head).toMatchObject({ takenAtMs: lastMs })
 })
 
 test('a slow transfer shows its progress, and the lag grows meanwhile', async () => {

@@ -3,7 +3,7 @@ import { namesOf } from '../decision/lineage.ts'
 import { lagSeconds } from './lag.ts'
 import type { Ledger } from './ledger.ts'
 
-/** A deferred change is written with the next other change, or after this time. Longer than the interval of `skein-protected`. */
+/** A deferred change is written with the next other change, or after this time. Longer than an interval of 10 s. */
 export const deferMs = 15_000
 
 /** Leaves out the fields that `mayDefer` examines. A change to any other field is written at once. */

@@ -34,8 +34,6 @@ export interface Inventory {
   /** The versions from which it may be promoted, oldest first. */
   candidates: Version[]
   spooled?: SpooledPart
-  /** Its disk tolerates more copies than the interval asks for. */
-  takesEarlyCopies?: boolean
 }
 
 export interface StreamHeader extends StreamId {

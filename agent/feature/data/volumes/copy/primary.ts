@@ -2,7 +2,6 @@ import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { assertNoNestedSubvolume } from './btrfs-stream.ts'
 import { type SendState, setOf } from './decisions.ts'
-import { EarlyChecks } from './early-checks.ts'
 import type { Freshness } from './lag.ts'
 import { publishBehind, reportCopies } from './primary-status.ts'
 import { listCopies, pruneVersions } from './retention.ts'
@@ -21,7 +20,6 @@ export class Primary implements Sending {
   readonly #all: ReadonlyMap<string, Primary>
   readonly #senders = new Map<string, Sender>()
   readonly #snapshotter: Snapshotter
-  readonly #early: EarlyChecks
   readonly #guard: RoomGuard
   readonly #reconciler: Reconciler
   /** Separate, because it waits for quorum. */
@@ -39,7 +37,6 @@ export class Primary implements Sending {
     this.#all = all
     this.epoch = context.held.volume.status.epoch
     this.#snapshotter = new Snapshotter(context, this.epoch)
-    this.#early = new EarlyChecks(context, this.#snapshotter, this.#senders)
     this.#guard = new RoomGuard(context)
     this.#reconciler = new Reconciler({
       reconcile: () => this.#run(),
@@ -146,10 +143,7 @@ export class Primary implements Sending {
     }
     const everyMs = Math.min(spec.policy.everySeconds * 1000, room === 'low' ? hurriedMs : Number.POSITIVE_INFINITY)
     const dueInMs = () => this.#snapshotter.checkedAtMs + everyMs - performance.now()
-    const earlyOf = (primaries: Iterable<Primary>): EarlyChecks[] => Array.from(primaries, (one) => one.#early)
-    const earlyInMs = (): Promise<number> =>
-      this.#early.dueInMs(earlyOf(this.#setMembers()), earlyOf(this.#all.values()))
-    const isDue = (await earlyInMs()) === 0 || dueInMs() <= 0
+    const isDue = dueInMs() <= 0
     if (this.#isWoken || isDue) {
       this.#isWoken = false
       await this.#prune(status.copies)
@@ -157,7 +151,7 @@ export class Primary implements Sending {
       this.#error = undefined
       this.#publisher.wake()
     }
-    return status.copies.length > 0 ? Math.min(measureInMs, dueInMs(), await earlyInMs()) : undefined
+    return status.copies.length > 0 ? Math.min(measureInMs, dueInMs()) : undefined
   }
 
   async #prune(copies: string[]): Promise<void> {

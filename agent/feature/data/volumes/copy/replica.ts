@@ -76,7 +76,6 @@ export class Replica {
       snapshots: await snapshotNames(held.image),
       candidates,
       spooled,
-      takesEarlyCopies: !held.image.isOnMemoryCard,
     }
   }
 

@@ -37,8 +37,6 @@ export class Sender {
   progress: Progress | undefined
   /** The seal under which the copy was last seen to lack nothing. */
   confirmedSeal: string | undefined
-  /** When the copy last answered an offer, by `performance.now()`. */
-  answeredAtMs = 0
   readonly #node: string
   readonly #context: VolumeContext
   readonly #primary: Sending
@@ -70,10 +68,6 @@ export class Sender {
   /** The copy has never answered, but is not overdue yet. */
   get isStarting(): boolean {
     return !this.#inventory && performance.now() - this.#createdAtMs < maxStartMs
-  }
-
-  get takesEarlyCopies(): boolean {
-    return this.#reportsIdle && this.error === undefined && this.#inventory?.takesEarlyCopies === true
   }
 
   wake(): void {
@@ -161,7 +155,6 @@ export class Sender {
     this.#contactBackoff.reset()
     if ((inventory.spooled?.sizeBytes ?? 0) > (this.#inventory?.spooled?.sizeBytes ?? 0)) this.#streamBackoff.reset()
     this.#inventory = inventory
-    this.answeredAtMs = performance.now()
     return store.edit(async (ledger) => {
       const copy = ledger.primary!.copies[this.#node]!
       copy.newest = inventory.candidates.at(-1)

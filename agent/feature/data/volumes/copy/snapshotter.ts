@@ -11,8 +11,6 @@ const freezeLimitMs = 10_000
 export class Snapshotter {
   /** By `performance.now()`. */
   checkedAtMs = Number.NEGATIVE_INFINITY
-  /** Of the last successful check. `writtenBytes` is the image's counter at its start. */
-  lastCheck: { startMs: number; endMs: number; hasTaken: boolean; writtenBytes: number } | undefined
   readonly #context: VolumeContext
   readonly #epoch: number
   /** The last check at which the volume was equal to a version. */
@@ -47,7 +45,6 @@ export class Snapshotter {
    */
   static async check(members: Snapshotter[]): Promise<boolean> {
     const startMs = performance.now()
-    const written = await Promise.all(members.map((member) => member.#context.held.image.writtenBytes()))
     const lock = (ledgers: Ledger[]): Promise<boolean> => {
       const next = members[ledgers.length]
       return next
@@ -55,12 +52,11 @@ export class Snapshotter {
         : Snapshotter.#take(members, ledgers)
     }
     const hasTaken = await lock([])
-    for (const [index, member] of members.entries()) {
+    for (const member of members) {
       const { name, takenAtMs } = member.#context.store.cached.head!
       if (hasTaken) member.#lastEqual = { name, atMs: takenAtMs }
       member.#hasChanged = false
       member.checkedAtMs = startMs
-      member.lastCheck = { startMs, endMs: performance.now(), hasTaken, writtenBytes: written[index]! }
     }
     return hasTaken
   }

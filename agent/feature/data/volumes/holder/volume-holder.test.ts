@@ -5,7 +5,6 @@ import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import { loopsBelow } from '../image/loop.ts'
 import { publishedFreeBytes } from './decisions.ts'
-import type { BlockLayer } from './plugin.ts'
 import { HolderScene } from './test/holder-scene.ts'
 
 setDefaultTimeout(60_000)
@@ -228,13 +227,4 @@ test('a retiring node that has become a copy again before its update returns kee
   scene.others.b = { primaryEpoch: 1 }
   await runWith({ primary: 'b', copies: [], retiring: ['a'] })
   expect([scene.state.copies, image()?.directory]).toEqual([['a'], directory])
-})
-
-test('a failed mirror is offered again after a new request, but not after a restart', async () => {
-  scene.hooks.layer = { isMissing: async () => false } as BlockLayer
-  scene.others.b = { role: 'primary', primaryEpoch: 1 }
-  await runWith({ primary: 'b', copies: ['a'], mirrorReadiness: { a: 'failed' } }, { prefersMirror: true })
-  expect(scene.state.mirrorReadiness).toEqual({ a: 'failed' })
-  await runWith(scene.state, { mirrorRequest: '1' })
-  expect(scene.state.mirrorReadiness).toEqual({ a: 'ready' })
 })

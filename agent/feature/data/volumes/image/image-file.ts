@@ -1,13 +1,12 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { mkdir, readFile, stat } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { mkdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
 import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
-import { isMemoryCard } from './memory-card.ts'
 import { writeRecord } from './record.ts'
 import { trimImage } from './trim.ts'
 
@@ -20,7 +19,6 @@ export const imageFileIn = (directory: string): string => join(directory, 'image
 
 /** The outside of an image: its record, file, loop device and mount. `Image` documents the methods. */
 export class ImageFile {
-  isOnMemoryCard = true
   protected readonly top: string
   /** Set once this process has mounted the filesystem, or adopted its mount. */
   protected device: string | undefined
@@ -45,12 +43,6 @@ export class ImageFile {
 
   get isOpen(): boolean {
     return this.device !== undefined && this.isMounted
-  }
-
-  async writtenBytes(): Promise<number> {
-    const counters = await readFile(`/sys/class/block/${basename(this.device!)}/stat`, 'utf8')
-    // The seventh field counts written sectors.
-    return Number(counters.trim().split(/\s+/)[6]) * 512
   }
 
   fault(): string | undefined {
@@ -133,7 +125,6 @@ export class ImageFile {
       await mkdir(this.top, { recursive: true, mode: 0o700 })
       if (!this.isMounted) await runDiskProgram(['mount', '-t', 'btrfs', '-o', mountOptions, device, this.top])
       await prepare()
-      this.isOnMemoryCard = isMemoryCard((await stat(this.directory, { bigint: true })).dev)
       this.device = device
     })
   }

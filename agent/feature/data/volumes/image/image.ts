@@ -116,10 +116,6 @@ export interface Image {
   acceptIncoming(name: string): Promise<void>
   clearIncoming(): Promise<void>
   usage(): Promise<ImageUsage>
-  /** The device's counter, which includes Skein's own writes. Does not touch the filesystem. */
-  writtenBytes(): Promise<number>
-  /** Whether the file may be on an SD card or eMMC. */
-  readonly isOnMemoryCard: boolean
 
   // Cheaper variants for versions, which count only while a ledger lists them.
 

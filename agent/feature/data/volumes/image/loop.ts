@@ -63,8 +63,7 @@ export function loopsBelow(directory: string): string[] {
 }
 
 /** `st_dev` as MAJOR:MINOR. */
-export const deviceNumber = (dev: bigint): string =>
-  `${(dev >> 8n) & 0xfffn}:${(dev & 0xffn) | ((dev >> 12n) & 0xfff00n)}`
+const deviceNumber = (dev: bigint): string => `${(dev >> 8n) & 0xfffn}:${(dev & 0xffn) | ((dev >> 12n) & 0xfff00n)}`
 
 /** A deleted file has no inode to compare, and counts if it was on the directory's filesystem. */
 function isBackedBy(device: string, path: string, directory: string): boolean {

@@ -63,7 +63,14 @@ export class Pairing {
     const key = randomBytes(32).toString('hex')
     const { local, remote, port } = route
     const isForced = side.note.forced?.epoch === epoch
-    await side.ask(peer, { kind: 'offer', epoch, imageId, isForced, key, route: { local: remote, remote: local, port } })
+    await side.ask(peer, {
+      kind: 'offer',
+      epoch,
+      imageId,
+      isForced,
+      key,
+      route: { local: remote, remote: local, port },
+    })
     await side.locked(async () => {
       if (side.status?.role !== 'primary' || side.state.mirror?.peer !== peer) return
       // Otherwise the connection to a former standby would count as one to this node.

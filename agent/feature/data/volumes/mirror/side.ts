@@ -24,7 +24,11 @@ export interface MirrorNode {
   /** Undefined unless the mirror process has the volume open. */
   status(volume: string): VolumeStatus | undefined
   /** Starts the mirror process if it does not run. */
-  request<Name extends keyof VolumeRequests>(name: Name, volume: string, parameters: VolumeRequests[Name]): Promise<void>
+  request<Name extends keyof VolumeRequests>(
+    name: Name,
+    volume: string,
+    parameters: VolumeRequests[Name],
+  ): Promise<void>
   createMetadata(files: VolumeFiles, image: DiskCondition & { volumeId: string }): Promise<Header>
   readHeader(metadata: string): Promise<Header | undefined>
   attachDevice(file: string): Promise<string>

@@ -62,8 +62,8 @@ test('the period of an idle volume begins shortly before the last contact, unles
 })
 
 test('a forced mirror has lost the writes since its first fencing, and a current mirror none', () => {
-  const store = (state: VolumeState, change: typeof fence, time: string) =>
-    withOutdatedTime(state, change(state, state)!, false, ms(time))
+  const store = (state: VolumeState, change: typeof fence | typeof markCurrent, time: string) =>
+    withOutdatedTime(state, change(state, state, 0)!, false, ms(time))
   const lossesAfter = (status: VolumeState) => {
     const promoted = promote(status, 'mirrored', inSync, true)
     if ('refusal' in promoted) throw new Error(promoted.refusal)
