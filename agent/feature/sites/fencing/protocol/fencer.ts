@@ -1,4 +1,4 @@
-import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
+import { fencedAfterMs, suspectAfterMs } from '../../../../control/object/failover-timing.ts'
 import { fencePrefix } from '../../../../control/object/fencing.ts'
 import type { OwnSiteLog, RecordChange, SiteRecord } from '../../../../framework/state/site-logs.ts'
 import type { Silence } from '../../failover/index.ts'
@@ -11,11 +11,21 @@ import { type FenceRecord, type GuardRecord, guardPrefix, isSoleVoter } from './
 /** How long a report waits for each server whose turn comes earlier. */
 const turnMs = 250
 
+interface SeenFence {
+  id: string
+  /** When this server first saw it. */
+  atMs: number
+  /** The latest time at which the node can have been confirmed. */
+  confirmedMs: number
+  /** The same, once all other servers have listed themselves in `unheardBy`. Only the first stage uses it. */
+  unheardMs?: number
+}
+
 /** Decides when this server begins and completes the fence of a silent neighbour. Pure. */
 export class Fencer {
   readonly #self: string
-  /** By node: its last fence, when this server first saw it, and the latest time at which the node can have been confirmed. */
-  readonly #seen = new Map<string, { id: string; atMs: number; confirmedMs: number }>()
+  /** By node: its last fence. */
+  readonly #seen = new Map<string, SeenFence>()
   /** By node: since when this server has had a report for this version of its fence. */
   readonly #waiting = new Map<string, { version: number; sinceMs: number }>()
 
@@ -65,6 +75,11 @@ export class Fencer {
     // After a takeover, no other server is left to agree.
     const needed = own.status.fork > 0 && isSoleVoter(own.status, self) ? 1 : reportsNeeded(promise.hosts)
     const next = { ...fence.value }
+    if (!leaseEnded && mode.name === 'grants') {
+      if (isUnheard(fence.value, promise, evidence)) next.unheardBy = [...(next.unheardBy ?? []), self]
+      const provenMs = silence.toMs - Math.max(silence.fromMs, this.#unheardMs(fence.value, promise, evidence))
+      proven.leaseEnded ||= mode.stagesAfter(provenMs, provenMs, promise).leaseEnded
+    }
     if (proven.leaseEnded && !leaseEnded) {
       next.leaseReporters = [...new Set([...leaseReporters, self])]
       next.leaseEnded = next.leaseReporters.length >= needed
@@ -80,10 +95,28 @@ export class Fencer {
     return this.#waitedMs(node, fence.version, nowMs) >= place * turnMs ? next : undefined
   }
 
+  /** A confirmation needs a message to another voter. If no server has had one lately, the wait need not start at the fence. */
+  #unheardMs({ unheardBy = [] }: FenceRecord, { hosts }: GuardRecord, { node, own, nowMs }: Evidence): number {
+    const seen = this.#seen.get(node)!
+    if ([...Object.keys(hosts), ...own.status.voters].every((name) => name === node || unheardBy.includes(name)))
+      seen.unheardMs ??= nowMs - suspectAfterMs
+    return seen.unheardMs ?? Infinity
+  }
+
   #waitedMs(node: string, version: number, nowMs: number): number {
     if (this.#waiting.get(node)?.version !== version) this.#waiting.set(node, { version, sinceMs: nowMs })
     return nowMs - this.#waiting.get(node)!.sinceMs
   }
+}
+
+/** Whether this server adds itself to `unheardBy`. A pair has a better bound, and a large site would need too many writes. */
+function isUnheard(
+  { unheardBy = [] }: FenceRecord,
+  { hosts }: GuardRecord,
+  { self, node, own, nowMs }: Evidence,
+): boolean {
+  if (Object.keys(hosts).length < 2 || isLargeSite(hosts) || unheardBy.includes(self)) return false
+  return nowMs - (own.heardAtMs?.(node) ?? nowMs) >= suspectAfterMs
 }
 
 /**

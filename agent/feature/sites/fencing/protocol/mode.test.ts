@@ -110,6 +110,8 @@ test.each([25_000, undefined])('a server whose guard has no peers yet fences nob
 const begun = { id: 'first', reporters: [], isComplete: false }
 const ended = { leaseReporters: ['a'], leaseEnded: true }
 const complete = { reporters: ['a'], isComplete: true }
+const oneOfTwo = { ...ended, leaseEnded: false }
+const [three, unheard] = [{ hosts: 'ac', voters: 'abc' }, { unheardBy: ['a', 'c'] }]
 const always: Period = [0, Infinity]
 
 test.each<[string, Partial<typeof usual>, object, object | undefined]>([
@@ -117,7 +119,15 @@ test.each<[string, Partial<typeof usual>, object, object | undefined]>([
   ['13 s', { ungranted: [0, 33_000] }, {}, ended],
   ['less than the published wait', { ungranted: [0, 44_999] }, ended, undefined],
   ['the published wait', { ungranted: [0, 45_000] }, ended, complete],
-  ['13 s, and a second report is needed', { ungranted: [0, 33_000], hosts: 'ac' }, {}, { ...ended, leaseEnded: false }],
+  ['13 s, and a second report is needed', { ungranted: [0, 33_000], hosts: 'ac' }, { unheardBy: ['a'] }, oneOfTwo],
+  ['3 s without a message of the site log', { ...three, ungranted: [0, 3000] }, {}, { unheardBy: ['a'] }],
+  ['a recent message of the site log', { ...three, ungranted: [0, 3000], heardMs: 47_001 }, {}, undefined],
+  ['10 s, after all have heard nothing for 3 s', { ...three, ungranted: [0, 30_000] }, unheard, oneOfTwo],
+  ['less than these 10 s', { ...three, ungranted: [0, 29_999] }, unheard, undefined],
+  ['these 10 s after a late grant', { ...three, ungranted: [17_001, 30_000] }, unheard, undefined],
+  ['these 10 s without another host', { ...three, hosts: 'acd', ungranted: [0, 30_000] }, unheard, undefined],
+  ['these 10 s without another voter', { ...three, voters: 'abd', ungranted: [0, 30_000] }, unheard, undefined],
+  ['22 s, after all have heard nothing', { ...three, ungranted: [0, 42_000] }, { ...unheard, ...ended }, undefined],
   ['13 s that others have reported', { ungranted: [0, 33_000] }, { ...ended, leaseReporters: ['c'] }, undefined],
   ["13 s since the partner's last message", { ungranted: [0, 20_001], voters: 'a', heardMs: 7001 }, {}, ended],
   ['the same after a late vote', { ungranted: [0, 20_001], voters: 'a', heardMs: 7000 }, {}, undefined],
@@ -132,7 +142,7 @@ test.each<[string, Partial<typeof usual>, object, object | undefined]>([
 })
 
 test.each<[string, string, object, object, number]>([
-  ['a small site', 'acde', { leaseReporters: ['c'] }, {}, 0],
+  ['a small site', 'acde', { leaseReporters: ['c'], unheardBy: ['a'] }, {}, 0],
   ['the first report', 'acdef', {}, {}, 0],
   ['a report after that of c', 'fedca', { leaseReporters: ['c'] }, {}, 750],
   ['a report after that of e', 'acdef', { leaseReporters: ['c', 'e'] }, {}, 250],

@@ -29,6 +29,8 @@ export interface FenceRecord extends Fence {
   reporters: string[]
   /** The same for `leaseEndedAfterMs`. */
   leaseReporters?: string[]
+  /** The servers that, after seeing this fence, had no message of the site log from it for `suspectAfterMs`. */
+  unheardBy?: string[]
 }
 
 export interface GuardedPod {
