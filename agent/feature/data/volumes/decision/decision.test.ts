@@ -47,7 +47,7 @@ test.each([
   expect(place(mirrored, specOf(0, 'mirrored'), nodes).mirror?.peer).toBe(expected)
 })
 
-test('a mirror needs the same network and DRBD, and the copies of one pod stay together', () => {
+test('a mirror needs the same network and support, and the copies of one pod stay together', () => {
   const nodes = nodesOf('a1 b1 a2 a3 a4', { a1: { network: 'x' }, a2: { network: 'y' }, a3: { modes: ['copied'] } })
   expect(place(alone, specOf(1, 'mirrored'), nodes)).toMatchObject({
     mirror: { peer: 'a4', state: 'outdated' },

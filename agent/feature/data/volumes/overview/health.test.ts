@@ -129,6 +129,11 @@ test.each<[string, Partial<VolumeState>, RegExp]>([
   expect(warning?.remedy).toMatch(remedy)
 })
 
+test('a protected volume with only a copy is not in sync', () => {
+  const samples = volumeMetrics([protectedWith({})], [primary])
+  expect(samples.find(({ name }) => name === 'skein_volume_mirror_in_sync')?.value).toBe(0)
+})
+
 test('a fenced primary that answers ARP is dead only for a bound volume', () => {
   const annotations = { [fenceAnnotation]: formatFenceMark({ id: '1', isComplete: true, atMs: 0 }) }
   const copy: HolderReport = { ...primary, node: 'b', role: 'copy', currentAgoMs: 100_000, primaryQuietMs: 0 }

@@ -54,7 +54,8 @@ function* samplesOf(volume: ReplicatedVolume, report: HolderReport): Generator<M
       persistentvolumeclaim,
       holder,
     })
-  if (modeOf(volume) === 'mirrored')
+  // A protected volume on a single server has no copy either, and misses no mirror.
+  if (modeOf(volume) === 'mirrored' || (volume.spec.prefersMirror && volume.status.copies.length > 0))
     yield gauge(
       'skein_volume_mirror_in_sync',
       'Whether the mirror has every acknowledged write.',

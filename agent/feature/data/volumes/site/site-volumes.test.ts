@@ -3,7 +3,12 @@ import { replicatedVolumeRules } from '../../../../../api/admission/replicated-v
 import { createInformer } from '../../../../../api/client/reflector.ts'
 import { siteLabel } from '../../../../../api/object/site.ts'
 import { sites } from '../../../../../api/object/site-kind.ts'
-import { replicatedVolumes, siteOwnerOf, type VolumeRecord } from '../../../../../api/object/volume-kind.ts'
+import {
+  replicatedVolumes,
+  siteOwnerOf,
+  type VolumeRecord,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import {
   configmaps,
   customresourcedefinitions,
@@ -160,6 +165,32 @@ test.each([
     new RegExp(`${type} At .*cut off, node-1 took over from node-0: ${loss}`),
   )
   expect(recorded()!.status.unreportedFailovers).toBeUndefined()
+})
+
+async function protectWith(status: Partial<VolumeState>): Promise<void> {
+  await scene.patch(replicatedVolumes, name, { spec: { prefersMirror: true } })
+  const volume = await scene.of(replicatedVolumes).get(name)
+  await scene.of(replicatedVolumes).update({ ...volume, status: { ...volume.status, ...status } })
+}
+
+test('a cut-off site does not fail a protected volume over to its copy', async () => {
+  await start()
+  await protectWith({})
+  await scene.killPrimary()
+  await openBranch('node-1')
+  await fence()
+  await scene.pass(40)
+  expect(recorded()!.status.primary).toBe('node-0')
+  expect(await scene.events()).toMatch(/FailoverBlocked: .*has no mirror/)
+})
+
+test('a cut-off site adds a mirror', async () => {
+  await start()
+  await protectWith({})
+  await openBranch('node-0', 'node-1')
+  await protectWith({ mirrorReadiness: { 'node-0': 'ready', 'node-1': 'ready' } })
+  await scene.pass(3)
+  expect(recorded()!.status).toMatchObject({ mirror: { peer: 'node-1' }, copies: [] })
 })
 
 test('a copy that lost its primary long before the verdict is beyond maxLoss', async () => {
