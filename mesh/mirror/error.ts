@@ -11,6 +11,8 @@ export type MirrorErrorCode =
   | 'diverged'
   /** The image is in the middle of a resync, or has never had one. */
   | 'inconsistent'
+  /** The mirror process cannot carry out an agent's request, for example in the volume's present role. */
+  | 'invalid-request'
   /** The two images belong to different volumes, or are divided differently. */
   | 'mismatch'
   /** The image has seen a later epoch. */

@@ -14,7 +14,7 @@ export type NewImage = Pick<Header, 'volumeId' | 'geometry' | 'imageId' | 'isCon
   Partial<Pick<Header, 'isOutdated' | 'isAlone'>>
 
 /** Fills a new metadata file. The image may have any content. */
-export async function formatMetadata(metadata: DiskFile, image: NewImage): Promise<void> {
+export async function formatMetadata(metadata: Pick<DiskFile, 'write' | 'sync'>, image: NewImage): Promise<void> {
   assertValidSize(image.geometry)
   const { isOutdated = false, isAlone = false } = image
   const bytes = new Uint8Array(layoutOf(image.geometry).sizeBytes)

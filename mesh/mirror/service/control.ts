@@ -7,6 +7,8 @@ import type { StandbyPhase } from '../primary.ts'
 export interface VolumeFiles {
   image: string
   metadata: string
+  /** Lets discards and resyncs punch holes. By default the image stays fully allocated. */
+  isSparse?: boolean
 }
 
 /** A TCP connection between two mirror processes. The standby listens on `port`, which all its volumes share. */

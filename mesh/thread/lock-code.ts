@@ -12,7 +12,7 @@ export function lockCode(): void {
   const { symbols: libc } = dlopen('libc.so.6', { mlock2: { args: ['u64', 'u64', 'u32'], returns: 'i32' } })
   for (const [, from, to] of readFileSync('/proc/self/maps', 'latin1').matchAll(/^(\w+)-(\w+) r.* \/.*$/gm)) {
     const start = BigInt(`0x${from}`)
-    // This fails without CAP_IPC_LOCK, and the guard must still run.
+    // This fails without CAP_IPC_LOCK, and the process must still run.
     libc.mlock2(start, BigInt(`0x${to}`) - start, onFault)
   }
 }

@@ -1,0 +1,76 @@
+/** The loop device on top of a FUSE file. Only child processes touch that file, because a stopped mirror process blocks them. */
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { runDiskProgram, tryProgram } from '../../program/program.ts'
+
+const probeMs = 2000
+
+const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
+
+const resolved = (path: string): string => join(realpathSync(dirname(path)), basename(path))
+
+/** Empty if the device is not attached, or has gone. */
+function attribute(path: string): string {
+  try {
+    return readFileSync(path, 'utf8').trimEnd()
+  } catch {
+    return ''
+  }
+}
+
+/** The kernel first waits for the device's requests, which the mirror may be holding. */
+async function setQueueOption(device: string, name: string, value: string): Promise<void> {
+  const path = queueFile(device, name)
+  if (attribute(path) !== value) await runDiskProgram(['tee', path], { input: value })
+}
+
+/** The MAJOR:MINOR of the file system that is mounted at a resolved path. */
+function mountedAt(path: string): string | undefined {
+  const escaped = path.replace(/[ \t\n\\]/g, (sign) => `\\${sign.charCodeAt(0).toString(8).padStart(3, '0')}`)
+  const mounts = readFileSync('/proc/self/mountinfo', 'utf8')
+    .split('\n')
+    .map((line) => line.split(' '))
+  return mounts.findLast((fields) => fields[4] === escaped)?.[2]
+}
+
+async function devicesOf(path: string): Promise<string[]> {
+  const filesystem = mountedAt(path)
+  const devices: string[] = []
+  for (const name of filesystem ? readdirSync('/sys/block') : []) {
+    if (attribute(`/sys/block/${name}/loop/backing_file`) !== path) continue
+    // Another mount namespace may have another file at this path. A file whose process is dead may give no answer.
+    const command = ['losetup', '--noheadings', '--output', 'BACK-MAJ:MIN', `/dev/${name}`]
+    const backing = (await tryProgram(command, { timeoutMs: probeMs })).stdout.trim()
+    if (backing === filesystem || backing === '') devices.push(`/dev/${name}`)
+  }
+  return devices
+}
+
+/** Returns the file's only loop device, at the file's current size. `isSparse` passes discards on. */
+export async function attachDevice(fuseFile: string, { isSparse = false } = {}): Promise<string> {
+  const path = resolved(fuseFile)
+  if (!mountedAt(path)) throw new Error(`no mirror is mounted at ${path}; open the volume as a primary first`)
+  // The loop driver uses the size that the kernel has cached, and this refreshes it. A dead process fails here.
+  await runDiskProgram(['stat', '--cached=never', path])
+  const [attached] = await devicesOf(path)
+  if (attached) await runDiskProgram(['losetup', '--set-capacity', attached])
+  const device = attached ?? (await runDiskProgram(['losetup', '--find', '--show', path])).trim()
+  // With direct I/O, the device submits several requests at once.
+  await tryProgram(['losetup', '--direct-io=on', device], { timeoutMs: Infinity })
+  if (!isSparse) await setQueueOption(device, 'discard_max_bytes', '0')
+  return device
+}
+
+/** Also removes the FUSE mount if no process serves it any more. A device that is in use goes with its last user. */
+export async function detachDevice(fuseFile: string): Promise<void> {
+  const path = existsSync(dirname(fuseFile)) && resolved(fuseFile)
+  if (!path || !mountedAt(path)) return
+  for (const device of await devicesOf(path)) {
+    // The limit would outlive the attachment and affect the device's next user.
+    const limit = attribute(queueFile(device, 'discard_max_hw_bytes'))
+    await setQueueOption(device, 'discard_max_bytes', limit).catch(() => {})
+    await runDiskProgram(['losetup', '--detach', device])
+  }
+  const { exitCode } = await tryProgram(['stat', '--file-system', path], { timeoutMs: probeMs })
+  if (exitCode === 1 && mountedAt(path)) await runDiskProgram(['umount', '--lazy', '--no-canonicalize', path])
+}
