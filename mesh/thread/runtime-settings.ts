@@ -16,6 +16,9 @@ export const runtimeSettings = {
   // A full collection starts when the old generation has grown by 35 %: 0.5 / (1.5 + 0.35). At the default of 1/3, every
   // collection would be a full one.
   BUN_JSC_minEdenToOldGenerationRatio: '0.27',
+  // Threads start on demand. With one for each CPU, two calls on frozen volumes would stop all file access, including the
+  // steps that thaw them.
+  UV_THREADPOOL_SIZE: '32',
 }
 
 /**
