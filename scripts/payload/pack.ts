@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { birdArchive } from '../../agent/payload/bird-program.ts'
 import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
-import { drbdArchive } from '../../agent/payload/drbd-programs.ts'
 import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
@@ -20,7 +19,6 @@ import {
   btrfsPins,
   btrfsSharedPins,
   debianNames,
-  drbdPin,
   fileServerPins,
   type PackagePin,
   payloadPackages,
@@ -93,8 +91,6 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
     ...file,
     content: withOlderGlibc(file.content, firstGlibc),
   })
-  const drbd = extract(drbdPin, packages, target)
-  const drbdTar = writeTar(drbd.files.map(forOlderGlibc))
   return [
     ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
     { path: btrfsArchive, mode: 0o644, content: packUnchanged([...btrfsPins, ...btrfsSharedPins], packages, target) },
@@ -102,8 +98,7 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
     ...[...btrfsPins, ...birdPins, ...fileServerPins].map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel(packages) }) },
     ...resticFiles(packages),
-    { path: drbdArchive, mode: 0o644, content: Bun.zstdCompressSync(drbdTar, { level: nestedLevel(packages) }) },
-    ...[...runtime, ...proxy, drbd].map(({ licence }) => licence),
+    ...[...runtime, ...proxy].map(({ licence }) => licence),
   ]
 }
 

@@ -156,14 +156,6 @@ export const birdSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) => 
   return files ? { ...pin, files } : []
 })
 
-/** The tools for the kernel's DRBD 8.4. They go into an archive of their own, and need only the host's C library. */
-export const drbdPin: PackagePin = {
-  name: 'drbd-utils',
-  suite: 'bookworm',
-  licence: 'GPL-2.0-or-later',
-  files: { 'bin/drbdsetup': 'lib/drbd/drbdsetup-84', 'bin/drbdmeta': 'sbin/drbdmeta' },
-}
-
 /** NFS-Ganesha for shared volumes, with the libraries that Debian links it with. Its image also gets `fileServerSharedPins`. */
 export const fileServerPins: readonly PackagePin[] = [
   {
@@ -195,7 +187,6 @@ export const packagePins: readonly PackagePin[] = [
   ...proxyPins,
   ...btrfsPins,
   ...birdPins,
-  drbdPin,
   ...fileServerPins,
 ]
 
