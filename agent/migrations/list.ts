@@ -1,4 +1,5 @@
 import { backupSettings } from './backup-settings.ts'
+import { drbd } from './drbd.ts'
 import type { Migration } from './migration.ts'
 import { raftLog } from './raft-log.ts'
 import { safeguards } from './safeguards.ts'
@@ -6,7 +7,14 @@ import { secretsEncryption } from './secrets-encryption.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
 
 /** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
-export const migrations: readonly Migration[] = [raftLog, secretsEncryption, safeguards, backupSettings, siteArpTargets]
+export const migrations: readonly Migration[] = [
+  raftLog,
+  secretsEncryption,
+  safeguards,
+  backupSettings,
+  siteArpTargets,
+  drbd,
+]
 
 export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)
 export const objectMigrations = migrations.filter((migration) => 'plan' in migration)

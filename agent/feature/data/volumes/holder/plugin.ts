@@ -133,6 +133,8 @@ export interface HolderContext {
   held(volume: string): HeldVolume | undefined
   allHeld(): HeldVolume[]
   siteOf(node: string): string | undefined
+  /** See `HolderParts.canMirror`. */
+  canMirror(): boolean
   storageNetwork?: StorageNetwork
   /** This node's pods that have a shared volume mounted. */
   shareClients?(): Pod[]

@@ -6,7 +6,8 @@ import type { VolumeMode, VolumeSpec } from '../../../../../api/object/volume-ki
 
 /** Stored beside the image file, and always written durably before the change that it announces. */
 export interface ImageRecord {
-  format: 1
+  /** 2 once the mirror process has had the image. Release 0.6.0 would put DRBD on it, and refuses this format. */
+  format: 1 | 2
   volume: string
   mode: VolumeMode
   claim: VolumeSpec['claim']
@@ -79,7 +80,7 @@ export interface Image {
   /** Why a mounted image no longer stores writes. Does not touch the image's filesystem, which may be frozen. */
   fault(): string | undefined
   /** Merges `notes` by key. Rejects a lower epoch. */
-  note(change: Partial<Omit<ImageRecord, 'format' | 'volume'>>): Promise<void>
+  note(change: Partial<Omit<ImageRecord, 'volume'>>): Promise<void>
   /** Returns the loop device, which is reused if it exists. */
   attach(): Promise<string>
   /** Mounts the loop device or a `device` above it, after mkfs unless `record.isFormatted`. Adopts an existing mount. */

@@ -109,7 +109,7 @@ test('reads format 1, and leaves an image of a later format alone', async () => 
   writeFileSync(join(folder, 'image'), '')
   const { record } = (await images.reopen()).get('pvc-1')!
   expect(record).toMatchObject({ epoch: 3, primaryEpoch: 3, sealedAt: '812' })
-  writeFileSync(join(folder, 'record.json'), '{"format":2}')
+  writeFileSync(join(folder, 'record.json'), '{"format":3}')
   expect(await messageOf((await images.reopen()).create(record))).toContain('needs a newer release')
   expect(await messageOf(images.mounted('b', { sizeBytes: 2 ** 50 }))).toContain('free some disk space')
   expect(readdirSync(images.directory)).toEqual(['pvc-1.1'])

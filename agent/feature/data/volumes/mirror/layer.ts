@@ -19,8 +19,8 @@ export class MirrorLayer implements BlockLayer {
   #isShutDown = false
 
   constructor(
-    private readonly side: Side,
-    private readonly primary: Primary,
+    protected readonly side: Side,
+    protected readonly primary: Primary,
     private readonly standby: Standby,
     private readonly opened: () => void,
   ) {}
@@ -38,14 +38,14 @@ export class MirrorLayer implements BlockLayer {
   }
 
   async divergence(): Promise<'none' | 'possible' | 'wrote-alone'> {
-    const header = await this.#load()
+    const header = await this.load()
     return header.isAlone ? 'wrote-alone' : hasDiverged(this.side.state, header) ? 'possible' : 'none'
   }
 
   /** An older copy of the disk has the same identity, and would pass for the present one. */
   async distrust(): Promise<void> {
     const { side } = this
-    const header = await this.#load()
+    const header = await this.load()
     // An open volume has outlived only the agent.
     if (side.status || !side.state.mirror) return
     // A primary may have the only data, so it stays fit until it has heard its standby.
@@ -56,20 +56,20 @@ export class MirrorLayer implements BlockLayer {
 
   async giveWay(): Promise<void> {
     const { side } = this
-    const { isConsistent } = await this.#load()
+    const { isConsistent } = await this.load()
     if (!this.isDistrusted || side.status) return
     await side.locked(() => side.createMetadata({ isConsistent, isAlone: false, isOutdated: true }, side.note))
   }
 
   async lead(): Promise<void> {
     const { side } = this
-    await this.#load()
+    await this.load()
     if (side.status?.role === 'primary') return
     await this.#reopen(() => this.primary.open())
   }
 
   async follow(): Promise<void> {
-    await this.#load()
+    await this.load()
     if (this.side.status?.role !== 'standby') await this.#reopen(() => this.standby.open())
   }
 
@@ -100,7 +100,7 @@ export class MirrorLayer implements BlockLayer {
 
   async down(): Promise<void> {
     const { side } = this
-    await this.#load()
+    await this.load()
     await side.node.detachDevice(side.deviceFile)
     this.#device = undefined
     await side.locked(async () => {
@@ -159,7 +159,7 @@ export class MirrorLayer implements BlockLayer {
   }
 
   /** Gives the image metadata if it has none. */
-  #load(): Promise<Header> {
+  protected load(): Promise<Header> {
     const { side } = this
     return side.locked(async () => (await side.load()) ?? side.createMetadata(this.#firstCondition()))
   }

@@ -34,13 +34,17 @@ export class MirroredVolume implements VolumeHooks {
     retry: { firstMs: 250, maxMs: 3000 },
   })
 
-  constructor(node: MirrorNode, held: HeldVolume) {
+  constructor(
+    node: MirrorNode,
+    held: HeldVolume,
+    createLayer = (...parts: ConstructorParameters<typeof MirrorLayer>): MirrorLayer => new MirrorLayer(...parts),
+  ) {
     this.#side = new Side(node, held)
     this.#primary = new Primary(this.#side)
     this.#standby = new Standby(this.#side)
     this.#pairing = new Pairing(this.#side)
     this.#check = new WeeklyCheck(this.#side)
-    this.layer = new MirrorLayer(this.#side, this.#primary, this.#standby, () => this.volumeChanged())
+    this.layer = createLayer(this.#side, this.#primary, this.#standby, () => this.volumeChanged())
   }
 
   get isStopped(): boolean {

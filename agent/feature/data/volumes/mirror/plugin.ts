@@ -6,6 +6,9 @@ import { createMetadata, readHeader } from '../../../../../mesh/mirror/service/m
 import type { Address } from '../../../../network/address/address.ts'
 import { peerOf } from '../../../../network/inter-node/peer.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
+import { removeDevices } from './from-drbd/device.ts'
+import { drbdNoteOf } from './from-drbd/stored-state.ts'
+import { DrbdVolume } from './from-drbd/volume.ts'
 import { mirrorObstacle } from './host.ts'
 import { MirroredVolume } from './mirrored-volume.ts'
 import { forceMirrorCall, mirrorCall } from './peer-rpc.ts'
@@ -67,12 +70,14 @@ export function startMirrors(context: HolderContext): HolderPlugin {
     hold(held) {
       // Forgets the volumes that have left.
       for (const name of volumes.keys()) running(name)
-      const volume = new MirroredVolume(node, held)
+      const isOnDrbd = drbdNoteOf(held.image.record).hasMetadata
+      const volume = isOnDrbd ? new DrbdVolume(context, node, held) : new MirroredVolume(node, held)
       volumes.set(held.name, volume)
       return volume
     },
     async releaseOrphan({ record, directory }) {
       if (!record.isLayered) return
+      await removeDevices(context.node.directory.worker, directory, context.node.payload)
       await node.attach()
       if (node.status(record.volume)) await node.request('close', record.volume, {})
       await images.get(record.volume)?.unmount()

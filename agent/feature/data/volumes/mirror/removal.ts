@@ -7,6 +7,7 @@ import type { Hooks } from '../../../../framework/feature.ts'
 import { signal } from '../../../../payload/processes.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import { releaseImages } from '../image/loop.ts'
+import { removeDevices } from './from-drbd/device.ts'
 import { mirrorProcessesOf, processDirectoryOf } from './process.ts'
 import { deviceFileIn } from './side.ts'
 
@@ -14,7 +15,8 @@ import { deviceFileIn } from './side.ts'
 const flushMs = 10_000
 
 /** The images stay. */
-export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory) => {
+export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory, payload) => {
+  await removeDevices(directory.worker, directory.volumeImages, payload)
   const images = existsSync(directory.volumeImages) ? [realpathSync(directory.volumeImages)] : []
   const folders = images.flatMap((parent) => readdirSync(parent).map((name) => join(parent, name)))
   const mounts = mountsBelow(images)

@@ -11,7 +11,7 @@ import type { MirrorNote } from './decisions.ts'
 import type { MirrorMessage } from './peer-rpc.ts'
 import type { CheckNote } from './weekly-check.ts'
 
-export type DiskCondition = Pick<Header, 'isConsistent' | 'isOutdated' | 'isAlone'>
+export type DiskCondition = Pick<Header, 'isConsistent' | 'isOutdated' | 'isAlone'> & Partial<Pick<Header, 'epoch'>>
 
 /** What mirrors need of their node. */
 export interface MirrorNode {
@@ -113,6 +113,7 @@ export class Side {
 
   /** Gives the closed image a new identity, so that the next connection compares all of it. Replaces the note. */
   async createMetadata(condition: DiskCondition, note: StoredNote = {}): Promise<Header> {
+    await this.held.image.note({ format: 2 })
     const header = await this.node.createMetadata(this.files, { ...condition, volumeId: this.held.name })
     await this.held.image.note({ notes: { mirror: note } })
     this.#closedHeader = header

@@ -97,6 +97,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     peers,
     storageNetwork,
     volume,
+    canMirror,
     siteOf: (name) => siteOf(nodeOf(name)),
     held: (name) => images.get(name) && own.holders.get(name),
     shareClients: () => shares.clients.pods(),

@@ -9,6 +9,9 @@ import { follow, nodeTable, printOverview } from './progress.ts'
 import { startRemotely } from './remote-start.ts'
 import { readRelease, readText } from './source.ts'
 
+const mirrorRestart =
+  'restart once the pods of protected and mirrored volumes that release 0.6 created, to move them to the new mirror'
+
 const start: Subcommand<
   RunningNodeFlags & Partial<UpgradeSpec> & { dryRun?: boolean; detach?: boolean; wait?: boolean }
 > = {
@@ -140,8 +143,10 @@ export const command: CommandGroup = {
       ...steering('confirm', 'give up the rollback and allow new data formats', 'The upgrade becomes permanent.'),
       async preview(flags) {
         const { upgrade, awaitsConfirmation } = await askNode(flags, upgradeStatusCall)
-        if (awaitsConfirmation) return ['switch to data that the previous release cannot read']
-        return upgrade ? [`make release ${upgrade.version} permanent: skein upgrade rollback stops working`] : []
+        if (awaitsConfirmation) return ['switch to data that the previous release cannot read', mirrorRestart]
+        if (!upgrade) return []
+        const permanent = `make release ${upgrade.version} permanent: skein upgrade rollback stops working`
+        return upgrade.confirmedAt ? [permanent] : [permanent, mirrorRestart]
       },
     },
   ],

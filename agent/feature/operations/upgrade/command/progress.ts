@@ -39,6 +39,8 @@ export function printOverview(upgrade: Overview | undefined, { output, print }: 
     print(`${headline(upgrade)}\n\n${nodeTable(upgrade)}`)
     if (upgrade.snapshot) print(`\nBackup from before the upgrade: ${upgrade.snapshot}`)
     if (upgrade.confirmsAt) print(`"skein upgrade rollback" works until ${upgrade.confirmsAt}.`)
+    if (upgrade.confirmsAt)
+      print('Then the pods of protected and mirrored volumes that release 0.6 created restart once.')
     if (upgrade.phase === 'Failed') print('Continue with skein upgrade resume, rollback or abort.')
   }
 }

@@ -11,7 +11,7 @@ import { release } from '../../../../framework/release.ts'
 import { readRelease } from '../command/source.ts'
 import { upgradeName, upgrades } from '../shared/kind.ts'
 import { titleOf } from '../shared/title.ts'
-import { readState } from '../switch/state.ts'
+import { changeState, readState } from '../switch/state.ts'
 import { runTrial } from '../switch/supervisor.ts'
 import { simulatedContext } from '../test/simulated-context.ts'
 import { script, standIn } from '../test/stand-in.ts'
@@ -114,6 +114,23 @@ test('an upgrade can be rolled back until it is confirmed', async () => {
   expect([await run(), installed()]).toEqual(['Confirmed', 'new new new'])
   await expect(steerUpgrade(context, 'rollback')).rejects.toThrow('is confirmed')
   expect([events.at(-1), readdirSync(at(0, 'upgrade')).length]).toEqual(['level undefined', 2])
+})
+
+test('a node refuses a rollback to a release that could not open its data, but not to one of its own level', async () => {
+  await start(next)
+  await run()
+  await steerUpgrade(context, 'rollback')
+  const rollbackObstacle = async () => 'it has a new mirror'
+  const report = () => upgradeIn(context.view)!.status!.nodes!['node-0']
+  await step(0, { rollbackObstacle })
+  expect(report()?.phase).toBe('Staged')
+  const { previous } = await readState(at(0, 'upgrade'))
+  await changeState(at(0, 'upgrade'), { previous: { ...previous!, featureLevel: previous!.featureLevel - 1 } })
+  await step(0, { rollbackObstacle })
+  await lead()
+  expect(upgradeIn(context.view)!.status!.message).toEndWith('it has a new mirror')
+  await start(next)
+  expect([await run(), installed()]).toEqual(['Upgraded', 'new new new'])
 })
 
 test('an upgrade is final once it is confirmed, but not for a release that was installed by hand afterwards', async () => {

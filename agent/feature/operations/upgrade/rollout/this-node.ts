@@ -5,6 +5,7 @@ import type { ClusterView } from '../../../../cluster/cluster.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
 import { release } from '../../../../framework/release.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
+import { volumeRollbackObstacle } from '../../../data/volumes/light-index.ts'
 import { fileCall } from '../model/peer-rpc.ts'
 import { runningExecutable } from '../switch/executables.ts'
 import { installedExecutable, RestartRequested, restart } from '../switch/process.ts'
@@ -33,6 +34,7 @@ export function upgraderOptionsOf(node: ThisNode): Omit<UpgraderOptions, keyof C
     running: runningExecutable,
     signal: node.signal,
     assertRestartable: node.assertRestartable,
+    rollbackObstacle: () => volumeRollbackObstacle(node.directory.volumeImages),
     runTransfer: attribution.transfers('images'),
     askPeer: (name) => (request) => fileCall.askBytes(tunnels, keyOf(name), request),
     async mayDownload(source) {

@@ -39,6 +39,8 @@ export interface UpgraderOptions extends FetcherOptions {
   installed: string
   /** Throws if the installed executable might not start again, which would leave nothing to go back to. */
   assertRestartable?(): void
+  /** Names local data that the previous minor release could not open. */
+  rollbackObstacle?(): Promise<string | undefined>
   holdLevel(level: number | undefined): void
   restart(): void
   /** Only on an edge node, which may not write the Upgrade and offers its executables to nobody. */
@@ -125,6 +127,8 @@ export class Upgrader {
     let candidate: Content
     if (isRollback(upgrade)) {
       if (!isOwnPrevious || !isStored(folder, previous)) throw new ManualUpgradeNeeded('it has no previous executable')
+      const obstacle = previous.featureLevel < knownFeatureLevel && (await this.#options.rollbackObstacle?.())
+      if (obstacle) return this.#report(upgrade, 'Failed', obstacle)
       candidate = previous
     } else {
       const skew = findSkew(this.#options, spec, release.version)

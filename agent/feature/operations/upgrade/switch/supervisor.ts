@@ -121,9 +121,10 @@ export async function killOrphans(candidate: string, variable?: string): Promise
     // A process that has exited has no such link.
     const runsCandidate = async () => (await readlink(`/proc/${pid}/exe`).catch(() => '')) === candidate
     if (!(await runsCandidate())) continue
-    // The fencing guard and the address responder run the same file. Without the guard, the watchdog could reset the
-    // host before an agent has started. Without the responder, the addresses would move.
-    if (/^skein-(guard|responder)\0/.test(await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''))) continue
+    // The fencing guard, the address responder and the mirror process run the same file. Without them, the watchdog could
+    // reset the host before an agent has started, the addresses would move, and mirrored volumes would fail.
+    if (/^skein-(guard|responder|mirror)\0/.test(await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')))
+      continue
     const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')
     if (variable !== undefined && !environment.split('\0').includes(variable)) continue
     process.kill(Number(pid), 'SIGKILL')
