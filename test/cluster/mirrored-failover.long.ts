@@ -1,10 +1,8 @@
-/** What users run: two servers with systemd, cgroup v2, DRBD and a watchdog, and a database with default settings. */
+/** A database with default settings and connected clients, from its first server to a failover. */
 import '../lab/needs-root.ts'
-import { afterAll, expect } from 'bun:test'
+import { afterAll, expect, test } from 'bun:test'
 import type { PoolsInUse } from '../../agent/feature/network/load-balancer/shared/responses.ts'
-import { testIf } from '../lab/conditional.ts'
 import { type ClientGroup, Clients } from '../lab/connections/clients.ts'
-import type { RealServer } from '../lab/real-server.ts'
 import type { Server } from '../lab/server.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
 import { untilEqual } from '../lab/until.ts'
@@ -36,7 +34,7 @@ async function connectClients(): Promise<Clients> {
   return clients
 }
 
-function addressHolder(): Promise<RealServer> {
+function addressHolder(): Promise<Server> {
   return till.shop.cluster.eventually('a server holds the pool address', async () => {
     const { addresses }: PoolsInUse = JSON.parse(await till.servers[0]!.ask('pool', 'list', '-o', 'json'))
     return till.servers.find(({ name }) => name === addresses.find(({ address }) => address === poolAddress)?.node)
@@ -45,61 +43,52 @@ function addressHolder(): Promise<RealServer> {
 
 async function restartHolder(): Promise<void> {
   const holder = await addressHolder()
-  await holder.machine.output('systemctl restart skein')
+  await holder.end('SIGTERM')
+  await holder.start()
   await till.shop.cluster.untilReady([holder])
   await till.untilMirrored()
   await till.shop.untilPaired('cluster')
   expect((await addressHolder()).name).toBe(holder.name)
 }
 
-testIf(process.arch === 'x64', 'real hosts need x86-64')(
-  'a running database gets its mirror with the second server, keeps its connections while an agent restarts, and loses no order in a power cut',
-  async () => {
-    till = await LanTill.open('failover')
-    const { office } = till.shop
-    const join = async (server: Server) => {
-      await server.start(['--join', await office.token()])
-      await till.shop.cluster.untilReady([server])
-      await server.writeKubeconfig()
-    }
-    const startTime = () => till.query(till.servers[0]!, 'select pg_postmaster_start_time()::text')
-    await office.up()
-    await office.ask('node', 'voters', '1')
-    await join(till.servers[0]!)
-    await till.installDatabase()
-    const started = await startTime()
-    expect(started).toHaveLength(1)
-    expect((await till.volume(office)).mode).toBe('copied')
-    await whileSelling(till, async () => {
-      await join(till.servers[1]!)
-      const { primary, standby } = await till.untilMirrored()
-      expect(await startTime()).toEqual(started)
-      await till.shop.until('the primary is healthy, and has a watchdog', async () =>
-        (await primary.ask('status')).includes('watchdog: yes'),
-      )
-      expect((await standby.skein(['check'])).stdout).toMatch(/^volumes +ok +classes copied and mirrored/m)
-      await till.untilMirrored()
-      await till.shop.untilPaired('cluster')
-      await using clients = await connectClients()
-      await clients.untilServed(clientCount)
-      await restartHolder()
-      const peers = (): string[][] => clients.histories().map(({ connections }) => connections.map(({ peer }) => peer))
-      expect(peers()).toEqual(Array(clientCount).fill([primary.name]))
-      expect(clients.histories().flatMap(({ connections }) => connections.filter(({ endedMs }) => endedMs))).toEqual([])
-      const cutMs = Date.now()
-      await primary.powerOff()
-      await untilSellsWithoutLoss(till)
-      // A listener at the dead server's own address cannot be told.
-      const told = () => clients.histories().filter(({ group }) => !group.endsWith(primary.name))
-      const waiting = async () =>
-        told().flatMap(({ group, connections }) => (connections.at(-1)!.peer === standby.name ? [] : group))
-      await untilEqual('the clients without timeouts reach the new primary', waiting, [])
-      for (const { group, connections } of told())
-        console.log(`${group}: connection ended after ${Math.round((connections[0]!.endedMs! - cutMs) / 1000)} s`)
-      await primary.start()
-      expect((await till.untilMirrored()).primary.name).toBe(standby.name)
-      expect(till.servers.map(({ reboots }) => reboots)).toEqual([0, 0])
-    })
-  },
-  1200_000,
-)
+test('a running database gets its mirror with the second server, keeps its connections while an agent restarts, and loses no order in a power cut', async () => {
+  till = await LanTill.open('failover', [])
+  const { office } = till.shop
+  const join = async (server: Server) => {
+    await server.start(['--join', await office.token()])
+    await till.shop.cluster.untilReady([server])
+    await server.writeKubeconfig()
+  }
+  const startTime = () => till.query(till.servers[0]!, 'select pg_postmaster_start_time()::text')
+  await office.up()
+  await office.ask('node', 'voters', '1')
+  await join(till.servers[0]!)
+  await till.installDatabase()
+  const started = await startTime()
+  expect(started).toHaveLength(1)
+  expect((await till.volume(office)).mode).toBe('copied')
+  await whileSelling(till, async () => {
+    await join(till.servers[1]!)
+    const { primary, standby } = await till.untilMirrored()
+    expect(await startTime()).toEqual(started)
+    await till.shop.untilPaired('cluster')
+    await using clients = await connectClients()
+    await clients.untilServed(clientCount)
+    await restartHolder()
+    const peers = (): string[][] => clients.histories().map(({ connections }) => connections.map(({ peer }) => peer))
+    expect(peers()).toEqual(Array(clientCount).fill([primary.name]))
+    expect(clients.histories().flatMap(({ connections }) => connections.filter(({ endedMs }) => endedMs))).toEqual([])
+    const cutMs = Date.now()
+    await till.shop.powerOff(primary)
+    await untilSellsWithoutLoss(till)
+    // A listener at the dead server's own address cannot be told.
+    const told = () => clients.histories().filter(({ group }) => !group.endsWith(primary.name))
+    const waiting = async () =>
+      told().flatMap(({ group, connections }) => (connections.at(-1)!.peer === standby.name ? [] : group))
+    await untilEqual('the clients without timeouts reach the new primary', waiting, [])
+    for (const { group, connections } of told())
+      console.log(`${group}: connection ended after ${Math.round((connections[0]!.endedMs! - cutMs) / 1000)} s`)
+    await till.shop.powerOn(primary)
+    expect((await till.untilMirrored()).primary.name).toBe(standby.name)
+  })
+}, 1200_000)

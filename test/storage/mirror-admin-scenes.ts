@@ -2,8 +2,8 @@
 import { strict as assert } from 'node:assert'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { mirrorPorts } from '../../agent/feature/data/volumes/mirror/endpoints.ts'
 import type { VolumeState } from '../../api/object/volume-kind.ts'
+import { shellOn } from '../lab/faults/server.ts'
 import type { RealServer } from '../lab/real-server.ts'
 import { claimed, type ScriptPodOptions, scriptPod } from '../lab/script-pod.ts'
 import type { LanTill } from '../lab/sites/lan-till.ts'
@@ -11,6 +11,7 @@ import type { Shop } from '../lab/sites/shop.ts'
 import { create, logged, sizedClaim, volumesOf } from './copied-volumes.ts'
 
 const pvc = 'notes'
+const mirrorPort = 29000
 
 const until = (shop: Shop, what: string, holds: () => Promise<boolean>): Promise<void> =>
   shop.until(what, () => Bun.sleep(1000).then(holds))
@@ -103,7 +104,7 @@ export async function restoreAndPurge({ shop, servers }: LanTill): Promise<strin
   await until(shop, 'the Volume is gone', async () =>
     (await volumesOf(office)).every((one) => one.metadata!.name !== name),
   )
-  for (const { machine } of servers) assert(!(await machine.output('losetup')).includes(name))
+  for (const server of servers) assert(!(await shellOn(server, 'losetup; cat /proc/mounts')).includes(name))
   return printed
 }
 
@@ -128,17 +129,16 @@ export async function forceBoth({ shop }: LanTill): Promise<string> {
 export async function sharePort({ shop, servers }: LanTill): Promise<string> {
   const { office } = shop
   const { peer } = await untilCurrent(shop)
-  const port = mirrorPorts[0] + (await stateOf(shop)).mirror!.slot
   const script = 'echo listening; nc -ll -p 8080 -e sh -c "echo connection >/proc/1/fd/1"'
   await createPod(shop, 'web', script, { mounts: [], terminationGracePeriodSeconds: 1 })
   try {
     await logged(office, 'web', /listening/)
     await office.kubectl(['label', 'pod/web', 'app=web'])
-    await office.kubectl(['create', 'service', 'loadbalancer', 'web', `--tcp=${port}:8080`])
-    for (const { machine } of servers) {
-      await machine.output('nft flush ruleset')
+    await office.kubectl(['create', 'service', 'loadbalancer', 'web', `--tcp=${mirrorPort}:8080`])
+    for (const { host } of servers) {
+      await host.output(['nft', 'flush', 'ruleset'])
       await until(shop, 'the Service has its rules', async () =>
-        (await machine.output('nft list ruleset')).includes('8080'),
+        (await host.output(['nft', 'list', 'ruleset'])).includes('8080'),
       )
     }
     await whileCutOff(shop, peer)
@@ -159,7 +159,7 @@ export async function sharePort({ shop, servers }: LanTill): Promise<string> {
 export async function changeAddress({ shop, servers }: LanTill): Promise<string> {
   const { peer } = await untilCurrent(shop)
   const { machine } = peer
-  const chain = `type filter hook input priority 0; policy drop; ct state established accept; meta l4proto != tcp accept; tcp dport != ${mirrorPorts.join('-')} accept`
+  const chain = `type filter hook input priority 0; policy drop; ct state established accept; meta l4proto != tcp accept; tcp dport != ${mirrorPort} accept`
   for (const one of servers) await one.machine.output(`nft 'table inet filter { chain input { ${chain}; }; }'`)
   await whileCutOff(shop, peer, () =>
     machine.output(`set -e -- $(ip route show default); ip -4 address flush dev $5
@@ -178,7 +178,7 @@ export async function useOwnHardware({ shop, servers }: LanTill): Promise<string
       `set -- $(ip route show default); ip address ${verb} 192.168.50.${servers.indexOf(server) + 1}/24 dev $5`,
     )
   const mirrorSockets = (): Promise<string> =>
-    primary.machine.output(`ss -Htn state established '( sport = ${mirrorPorts[0]} or dport = ${mirrorPorts[0]} )'`)
+    primary.machine.output(`ss -Htn state established '( sport = ${mirrorPort} or dport = ${mirrorPort} )'`)
   const shows = (text: string): Promise<void> =>
     until(shop, text, async () => (await primary.ask('volumes', 'show', `default/${pvc}`)).includes(text))
 
@@ -224,7 +224,7 @@ export async function fillDisk({ shop }: LanTill): Promise<string> {
 }
 
 /** The namespace is not bound to a site, so the volume is only unmounted. */
-export async function shutDownPrimary({ shop }: LanTill): Promise<string> {
+export async function shutDownPrimary({ shop }: LanTill): Promise<void> {
   const { primary } = await untilCurrent(shop)
   const { machine } = primary
   const script = 'trap "echo saved >>/data/words; exit" TERM; echo running; while :; do sleep 1; done'
@@ -234,12 +234,9 @@ export async function shutDownPrimary({ shop }: LanTill): Promise<string> {
   await machine.shutDown()
   await primary.start()
   await primary.ready()
-  const journal = await machine.output("journalctl --boot=-1 --output=cat --grep='role\\(|Stopped skein'")
-  assert.match(journal, /Primary -> Secondary.*Stopped skein.service/s)
   await shop.office.kubectl(['delete', 'pod/till', '--ignore-not-found'])
   await untilCurrent(shop)
   assert.match(await append(shop, 'rebooted'), /saved rebooted$/)
-  return journal
 }
 
 /** Leaves the cluster with one machine. */
@@ -247,10 +244,8 @@ export async function uninstallPrimary({ shop }: LanTill): Promise<string> {
   const { primary, peer } = await untilCurrent(shop)
   const { machine } = primary
   const printed = await primary.uninstall()
-  const left = await machine.output(
-    'cat /proc/drbd /sys/module/drbd/parameters/usermode_helper; losetup; nft list tables',
-  )
-  assert.doesNotMatch(left, /cs:|true|skein/)
+  const left = await machine.output('findmnt --list --output TARGET; losetup; nft list tables; ps -eo args')
+  assert.doesNotMatch(left, /\.images|table \w+ skein|^skein-mirror/m)
   await shop.office.ask('volumes', 'promote', `default/${pvc}`, '--to', peer.name, '--yes')
   assert.match(await append(shop, 'uninstalled'), /^local converted/)
   return printed

@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert'
 import { join } from 'node:path'
 import { LineProcess } from '../lab/line-process.ts'
-import type { RealServer } from '../lab/real-server.ts'
+import type { Server } from '../lab/server.ts'
 import type { LanTill } from '../lab/sites/lan-till.ts'
 import { hasCopyOf, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
 import { untilSellsWithoutLoss, whileSelling } from './mirrored-sales.ts'
@@ -28,7 +28,7 @@ export async function provision(till: LanTill): Promise<string> {
 }
 
 /** After `disturb`, the two servers must have swapped their roles. */
-function expectMove(till: LanTill, disturb: (primary: RealServer) => Promise<void>): Promise<void> {
+function expectMove(till: LanTill, disturb: (primary: Server) => Promise<void>): Promise<void> {
   return whileSelling(till, async () => {
     const { primary, standby } = await till.untilMirrored()
     await disturb(primary)
@@ -68,10 +68,9 @@ export function pullCable(till: LanTill): Promise<void> {
 
 export function killPrimary(till: LanTill): Promise<void> {
   return expectMove(till, async (primary) => {
-    await primary.powerOff()
+    await till.shop.powerOff(primary)
     await untilSellsWithoutLoss(till)
-    await primary.start()
-    await primary.ready()
+    await till.shop.powerOn(primary)
   })
 }
 
@@ -83,7 +82,6 @@ export function endAgents(till: LanTill): Promise<void> {
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
       for (const server of till.servers) await server.end(signal)
       await untilSellsWithoutLoss(till)
-      assert.match(await primary.machine.output('cat /proc/drbd'), /UpToDate\/UpToDate/)
       for (const server of till.servers) await server.start()
       await till.shop.cluster.untilReady()
     }

@@ -1,5 +1,8 @@
 // Rotation: failover hosts external
-/** The class `mirrored` on two real hosts, in namespaces that are bound to no site. Head office is cordoned, and is the only voter. */
+/**
+ * The class `mirrored` on two servers, in namespaces that are bound to no site. Head office is cordoned, and is the only voter. Only the
+ * group `hosts` needs real hosts.
+ */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
 import { selectGroups } from '../lab/groups.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
@@ -25,10 +28,10 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'a deleted volume is undeleted': admin.undelete,
     'both versions can be read after a mistaken promote --force': admin.forceBoth,
     'a backup is restored into a new volume, which is then purged': admin.restoreAndPurge,
+    "a Service does not get a mirror's connections": admin.sharePort,
   },
   hosts: {
     ...conversion,
-    "a Service does not get a mirror's connections": admin.sharePort,
     'a primary unmounts when its machine shuts down': admin.shutDownPrimary,
     'a mirror follows a changed address through a firewall': admin.changeAddress,
     'a primary with a full disk goes on without its mirror': admin.fillDisk,
@@ -44,9 +47,11 @@ describe.each(chosen)('$name', ({ name, scenes }) => {
   let till: LanTill
 
   beforeAll(async () => {
-    const options = { ...smallShop, flags: [], images: ['busybox', 'postgres'], realHosts: [{}, {}] }
+    const hosts = name === 'hosts' ? { realHosts: [{}, {}] } : { realHosts: [], diskMb: 8000 }
+    const options = { ...smallShop, flags: [], images: ['busybox', 'postgres'], ...hosts }
     till = new LanTill(await Shop.open(`mirror-${name}`, options))
     const { cluster, office } = till.shop
+    till.shop.patienceMs = 600_000
     await cluster.start()
     await office.kubectl(['cordon', office.name])
     await office.kubectl(['create', 'namespace', 'retail'])
@@ -56,6 +61,6 @@ describe.each(chosen)('$name', ({ name, scenes }) => {
   test.each(Object.entries(scenes))('%s', async (_, scene) => {
     const printed = await scene(till)
     if (printed) console.log(printed)
-    expect(till.servers.map(({ reboots }) => reboots)).toEqual([0, 0])
+    expect(till.servers.filter(({ reboots }) => reboots > 0)).toEqual([])
   })
 })
