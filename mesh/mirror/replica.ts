@@ -11,14 +11,14 @@ import { RegionSet } from './region-set.ts'
 
 /** `imageId` must be random. `isConsistent` is true for a first primary, and false for an image that awaits its data. */
 export type NewImage = Pick<Header, 'volumeId' | 'geometry' | 'imageId' | 'isConsistent'> &
-  Partial<Pick<Header, 'isOutdated' | 'isAlone'>>
+  Partial<Pick<Header, 'isOutdated' | 'isAlone' | 'epoch'>>
 
 /** Fills a new metadata file. The image may have any content. */
 export async function formatMetadata(metadata: Pick<DiskFile, 'write' | 'sync'>, image: NewImage): Promise<void> {
   assertValidSize(image.geometry)
-  const { isOutdated = false, isAlone = false } = image
+  const { isOutdated = false, isAlone = false, epoch = 0 } = image
   const bytes = new Uint8Array(layoutOf(image.geometry).sizeBytes)
-  const header = encodeHeader({ ...image, peerId: '', epoch: 0, isOutdated, isAlone, outdatedCount: 0 })
+  const header = encodeHeader({ ...image, peerId: '', epoch, isOutdated, isAlone, outdatedCount: 0 })
   for (const offset of headerOffsets) bytes.set(header, offset)
   await metadata.write(0, bytes)
   await metadata.sync()

@@ -23,12 +23,20 @@ export async function createMetadata(
   files: VolumeFiles,
   image: Omit<NewImage, 'geometry' | 'imageId'>,
 ): Promise<Header> {
-  const { volumeId, isConsistent, isOutdated = false, isAlone = false } = image
+  const { volumeId, isConsistent, isOutdated = false, isAlone = false, epoch = 0 } = image
   const geometry = geometryFor((await stat(files.image)).size)
   await writeAtomically(files.metadata, async (file) => {
     disableCopyOnWrite(file.fd)
     const metadata = { write: (_: number, bytes: Uint8Array) => file.writeFile(bytes), sync: async () => {} }
-    await formatMetadata(metadata, { volumeId, geometry, imageId: randomUUID(), isConsistent, isOutdated, isAlone })
+    await formatMetadata(metadata, {
+      volumeId,
+      geometry,
+      imageId: randomUUID(),
+      isConsistent,
+      isOutdated,
+      isAlone,
+      epoch,
+    })
   })
   return (await readHeader(files.metadata))!
 }
