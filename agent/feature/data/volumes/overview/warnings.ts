@@ -90,7 +90,7 @@ export const volumeMirrorDamaged = defineWarning(
     summary:
       "The weekly check of a mirror found regions that differ or cannot be read, and could not tell which server's image is intact.",
     remedy:
-      "Check both servers' disks, and verify the data with the application's own tools. If it is damaged, see skein volumes restore.",
+      "Check both servers' disks, and verify the data with the application's own tools. To return to a backup, see skein volumes restore.",
   },
   (pvc: string, count: number) => ({
     object: pvc,
