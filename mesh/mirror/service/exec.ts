@@ -6,7 +6,10 @@ import { checked, cString, lastError, libc } from './libc.ts'
 const stateVariable = 'SKEIN_MIRROR_STATE_FD'
 const setDescriptorFlags = 2
 
-const setCloseOnExec = (fd: number, isSet: boolean): void => void libc.fcntl(fd, setDescriptorFlags, Number(isSet))
+export interface Program {
+  executable: string
+  argv: string[]
+}
 
 /** A null-terminated array of pointers, followed by the strings. One allocation keeps all of them alive. */
 function stringArray(texts: string[]): Buffer {
@@ -20,30 +23,26 @@ function stringArray(texts: string[]): Buffer {
   return bytes
 }
 
-export function exec(executable: string, argv: string[], env: NodeJS.ProcessEnv): never {
-  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
-  libc.execve(cString(executable), stringArray(argv), stringArray(variables))
-  throw lastError(`cannot run ${executable}`)
-}
-
 /** The state goes through a file in memory, because it has keys. */
-export function execWithState(executable: string, argv: string[], state: unknown, descriptors: number[]): never {
+export function exec({ executable, argv }: Program, state: unknown, descriptors: number[]): never {
   const fd = checked(libc.memfd_create(cString('skein-mirror'), 0), 'cannot save the state')
   try {
-    writeFileSync(fd, JSON.stringify(state))
-    for (const each of descriptors) setCloseOnExec(each, false)
-    return exec(executable, argv, { ...process.env, [stateVariable]: String(fd) })
+    writeFileSync(fd, JSON.stringify({ state }))
+    for (const each of descriptors) libc.fcntl(each, setDescriptorFlags, 0)
+    const variables = Object.entries({ ...process.env, [stateVariable]: fd }).map(([name, value]) => `${name}=${value}`)
+    libc.execve(cString(executable), stringArray(argv), stringArray(variables))
+    throw lastError(`cannot run ${executable}`)
   } finally {
     closeSync(fd)
   }
 }
 
-/** The state that `execWithState` has passed to this program. Call it once. */
+/** The state that `exec` has passed to this program. Call it once. */
 export function takeState(): unknown {
   const fd = process.env[stateVariable]
   if (fd === undefined) return undefined
   delete process.env[stateVariable]
-  const state = JSON.parse(readFileSync(`/proc/self/fd/${fd}`, 'utf8'))
+  const { state } = JSON.parse(readFileSync(`/proc/self/fd/${fd}`, 'utf8'))
   closeSync(Number(fd))
   return state
 }

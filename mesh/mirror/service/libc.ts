@@ -18,7 +18,7 @@ export const { symbols: libc } = dlopen('libc.so.6', {
   inet_pton: { args: ['i32', 'ptr', 'ptr'], returns: 'i32' },
   ioctl: { args: ['i32', 'u64', 'ptr'], returns: 'i32' },
   listen: { args: ['i32', 'i32'], returns: 'i32' },
-  lseek: { args: ['i32', 'i64', 'i32'], returns: 'i64_fast' },
+  lseek: { args: ['i32', 'i64', 'i32'], returns: 'i64' },
   memfd_create: { args: ['ptr', 'u32'], returns: 'i32' },
   mount: { args: ['ptr', 'ptr', 'ptr', 'u64', 'ptr'], returns: 'i32' },
   posix_fadvise: { args: ['i32', 'i64', 'i64', 'i32'], returns: 'i32' },

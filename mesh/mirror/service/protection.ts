@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { lockCode } from '../../thread/lock-code.ts'
 import { raisePriority } from '../../thread/priority.ts'
-import { exec } from './exec.ts'
+import type { Program } from './exec.ts'
 import { libc } from './libc.ts'
 
 const [setIoFlusher, getIoFlusher] = [57, 58]
@@ -14,22 +14,24 @@ const settings = {
 }
 
 /**
- * Starts this program again under the same PID, and returns the second time. The flag of an I/O flusher belongs to one
- * thread, and an exec is the only way to pass it to Bun's own threads. An upgrade keeps the flag and the settings.
+ * Returns the command with which this program must start again, or undefined if it need not. The flag of an I/O flusher
+ * belongs to one thread, and only an exec passes it to Bun's own threads.
  */
-export function restartAsIoFlusher(): void {
-  const isNew = libc.prctl(getIoFlusher, 0, 0, 0, 0) === 0 && libc.prctl(setIoFlusher, 1, 0, 0, 0) === 0
-  if (!isNew && Object.entries(settings).every(([name, value]) => process.env[name] === value)) return
-  const argv = readFileSync('/proc/self/cmdline', 'utf8').split('\0').slice(0, -1)
-  exec(process.execPath, argv, { ...process.env, ...settings })
+export function prepareRestart(): Program | undefined {
+  const isNewFlusher = libc.prctl(getIoFlusher, 0, 0, 0, 0) === 0 && libc.prctl(setIoFlusher, 1, 0, 0, 0) === 0
+  if (!isNewFlusher && Object.entries(settings).every(([name, value]) => process.env[name] === value)) return undefined
+  Object.assign(process.env, settings)
+  return { executable: '/proc/self/exe', argv: readFileSync('/proc/self/cmdline', 'utf8').split('\0').slice(0, -1) }
 }
 
 export function protectFromPressure(): void {
+  // The restart has named the process "exe".
+  writeFileSync('/proc/self/comm', 'skein-mirror')
   lockCode()
   raisePriority()
   try {
     writeFileSync('/proc/self/oom_score_adj', '-1000')
   } catch {
-    console.error('The mirror process lacks CAP_SYS_RESOURCE, so a shortage of memory can stall or kill it.')
+    // Like the flag of an I/O flusher, this needs CAP_SYS_RESOURCE, which some containers lack.
   }
 }

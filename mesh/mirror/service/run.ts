@@ -4,8 +4,8 @@ import { tryLockDirectory } from '../../concurrency/directory-lock.ts'
 import { MirrorError } from '../error.ts'
 import { type Command, encodeControl, type Notice, type Request } from './control-protocol.ts'
 import { startEventLoop } from './event-loop.ts'
-import { execWithState, takeState } from './exec.ts'
-import { protectFromPressure, restartAsIoFlusher } from './protection.ts'
+import { exec, type Program, takeState } from './exec.ts'
+import { prepareRestart, protectFromPressure } from './protection.ts'
 import { acceptConnections, listenUnix } from './socket.ts'
 import { Stream } from './stream.ts'
 import { asMirrorError, problemOf } from './volume.ts'
@@ -24,7 +24,8 @@ const maxUnsentNotices = 1000
 export async function runMirror([socketPath, build = '']: string[]): Promise<void> {
   if (!socketPath) throw new Error('the mirror process needs the path of its socket')
   const saved = takeState() as SavedProcess | undefined
-  if (!saved) restartAsIoFlusher()
+  const restart = prepareRestart()
+  if (restart) exec(restart, saved, saved ? descriptorsOf(saved) : [])
   const listener = saved?.controlListener ?? claimSocket(socketPath)
   if (listener === undefined) return
   protectFromPressure()
@@ -35,6 +36,12 @@ export async function runMirror([socketPath, build = '']: string[]): Promise<voi
   if (saved) await volumes.resume(saved.volumes)
   await new ControlServer(listener, volumes, build).ended
 }
+
+const descriptorsOf = ({ controlListener, listeners, volumes }: SavedProcess): number[] => [
+  controlListener,
+  ...Object.values(listeners),
+  ...Object.values(volumes).flatMap(({ fuse }) => fuse?.fd ?? []),
+]
 
 function claimSocket(path: string): number | undefined {
   writeFileSync(`${path}.lock`, '', { mode: 0o600 })
@@ -99,12 +106,11 @@ class ControlServer {
     if (isIdle) this.#end.resolve()
   }
 
-  #upgrade({ executable, argv }: { executable: string; argv: string[] }): Promise<never> {
-    return this.#volumes.upgrade((saved) => {
-      const fuseFiles = Object.values(saved.volumes).flatMap(({ fuse }) => fuse?.fd ?? [])
-      const descriptors = [this.#listener, ...Object.values(saved.listeners), ...fuseFiles]
+  #upgrade(program: Program): Promise<never> {
+    return this.#volumes.upgrade((volumes) => {
+      const saved: SavedProcess = { ...volumes, controlListener: this.#listener }
       try {
-        return execWithState(executable, argv, { ...saved, controlListener: this.#listener }, descriptors)
+        return exec(program, saved, descriptorsOf(saved))
       } catch (error) {
         throw new MirrorError('invalid-request', `the mirror process was not upgraded: ${(error as Error).message}`)
       }

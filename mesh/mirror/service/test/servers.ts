@@ -9,14 +9,10 @@ import { until } from '../../../../test/lab/until.ts'
 import { connectMirror } from '../client.ts'
 import type { MirrorControl, VolumeFiles, VolumeStatus } from '../control.ts'
 import { attachDevice, detachDevice } from '../device.ts'
+import type { Program } from '../exec.ts'
 import { createMetadata } from '../metadata.ts'
 
-export interface Program {
-  executable: string
-  /** The socket's path and the build follow. */
-  argv: string[]
-}
-
+/** The socket's path and the build follow `argv`. */
 export const fromSource: Program = { executable: process.execPath, argv: ['bun', join(import.meta.dir, 'main.ts')] }
 export const port = 29000
 
