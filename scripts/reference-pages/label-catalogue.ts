@@ -32,7 +32,7 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
     ['skein.local/message', 'any object', 'The reason for a change. The [history](../tasks/undo.md) shows it with the change that set the annotation.'],
     ['skein.local/post-backup', 'Pod', 'A [command](backups.md#pre--and-post-backup-commands) that runs after a volume is backed up.'],
     ['skein.local/pre-backup', 'Pod', 'A [command](backups.md#pre--and-post-backup-commands) that runs before a volume is backed up.'],
-    ['skein.local/prefer-mirror', 'StorageClass', '`"true"` makes a new volume of a `copied` class `mirrored` [if its servers support that](../tasks/protect.md).'],
+    ['skein.local/prefer-mirror', 'StorageClass', '`"true"` gives the volumes of a `copied` class a mirror [as soon as their servers allow that](protected-namespaces.md#volumes-without-a-mirror). They never fail over to a copy with a loss.'],
     ['skein.local/publish', 'Ingress, Service', '`"true"`, or host names and `PUBLIC:PORT` pairs separated by commas. [Publishes](../tasks/dns-and-publishing.md#publish-an-application-from-behind-nat) the object from behind NAT.'],
     ['skein.local/publish-nodes', 'Ingress, Service', 'The nodes at which published connections end, separated by commas. The default is every node with a ready pod.'],
     ['skein.local/share-host', 'Ingress, Gateway, route', "Other namespaces that may use the object's host names, separated by commas, or `*`."],

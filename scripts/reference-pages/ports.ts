@@ -12,7 +12,7 @@ const conditions: Record<PortEntry['when'], string> = {
   login: 'after `skein login`, while it is in use',
   storage: 'with `--storage-network`',
   shares: 'on the primary of a shared volume',
-  mirrors: 'with a mirrored volume',
+  mirrors: 'on the standby of a mirror',
   guards: 'in a site with a protected namespace and several servers',
   bgp: 'with a BGP peer',
   autonomy: 'with an autonomous namespace',
