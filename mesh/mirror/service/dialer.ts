@@ -146,7 +146,7 @@ export class Dialer {
 
   #unreachable(reason: Error): MirrorError {
     const { remote, port } = this.#route
-    const advice = 'check that the standby runs, and that no firewall blocks this TCP port'
+    const advice = "check that no firewall blocks this TCP port, and that the standby runs and has the volume's key"
     return disconnected(new Error(`no connection to port ${port} of ${remote} (${reason.message}); ${advice}`))
   }
 }

@@ -66,6 +66,7 @@ export class Server {
   }
 
   files(volume: string): VolumeFiles & { device: string; mountPoint: string } {
+    this.#volumes.add(volume)
     const path = join(this.directory, volume)
     return { image: `${path}.img`, metadata: `${path}.metadata`, device: `${path}.fuse`, mountPoint: path }
   }
@@ -87,7 +88,6 @@ export class Server {
   }
 
   async createImage(volume: string, sizeMb: number, isConsistent: boolean): Promise<void> {
-    this.#volumes.add(volume)
     await output(['fallocate', '--length', `${sizeMb}M`, this.files(volume).image])
     await createMetadata(this.files(volume), { volumeId: volume, isConsistent })
   }
@@ -133,4 +133,11 @@ export async function createMirror(primary: Server, standby: Server, volume: str
   await openVolume(primary, standby, volume, sizeMb)
   await link(primary, standby, volume)
   await primary.untilStatus(volume, { link: 'in-sync' })
+}
+
+/** Writes and syncs in another process, because the mirror may hold the request. */
+export async function overwrite(path: string, offset: number, bytes: Uint8Array): Promise<void> {
+  const command = ['dd', `of=${path}`, 'bs=1M', `seek=${offset}`, 'oflag=seek_bytes', 'conv=notrunc,nocreat,fsync']
+  const writer = Bun.spawn([...command, 'status=none'], { stdin: bytes, stderr: 'pipe' })
+  if ((await writer.exited) !== 0) throw new Error(await writer.stderr.text())
 }
