@@ -101,6 +101,8 @@ test('nodes that may run release 0.6.0 get no new mirror', async () => {
   scene.isUpgraded = false
   await scene.run('skein-protected')
   expect((await scene.volume()).status).toMatchObject({ copies: ['node-1'] })
+  await scene.run('mirrored', ['log'], {}, 'logs')
+  expect(await scene.events()).toContain('run skein upgrade confirm')
 })
 
 test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {

@@ -80,10 +80,12 @@ export function provisioner(view: VolumeView): ControllerDefinition {
       const request = { view, writer, claim, storageClass }
       const refusal = refusalOf(claim, storageClass)
       if (refusal) return fail(request, refusal)
-      // The binder sets this when no existing PersistentVolume fits.
-      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
       const name = `pvc-${uidOf(claim)}`
       const volume = view.volumes.get(name)
+      if (!volume && modeOfClass(storageClass) === 'mirrored' && !view.isUpgraded())
+        return fail(request, 'A new mirrored volume waits until the upgrade is confirmed: run skein upgrade confirm')
+      // The binder sets this when no existing PersistentVolume fits.
+      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
       return volume ? finish(request, volume) : create(request, name)
     },
   }

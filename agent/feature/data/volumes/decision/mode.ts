@@ -12,7 +12,7 @@ const reasons = {
   'in-use': "adds the mirror when the Job's pod that uses the volume has ended",
   'no-room': 'has no room for the mirror beside its copy; free disk space there',
   'has-snapshots': 'has VolumeSnapshots or diverged versions that a mirror would overwrite; delete them',
-  failed: 'could not set the mirror up; see the events of the PVC',
+  failed: 'could not set the mirror up; see the events of the PVC, and then restart its pods',
   unsupported: 'needs FUSE and a confirmed upgrade for a mirror; run skein check there, or skein upgrade confirm',
   pending: 'is preparing the mirror',
 }

@@ -73,7 +73,7 @@ export const volumeNotMirrored = defineWarning(
     plural: 'PVCs have no mirror',
     summary:
       'A protected volume has only a copy, which may lack acknowledged writes. If its primary dies, it waits for that server or for skein volumes promote.',
-    remedy: 'Correct the stated cause. The volume then gets its mirror automatically.',
+    remedy: 'Correct the stated cause. Skein then adds the mirror.',
   },
   (pvc: string, reason: string) => ({
     object: pvc,
