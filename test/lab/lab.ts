@@ -9,6 +9,7 @@ import { output } from './command.ts'
 import { Host } from './host.ts'
 import { keepLogs } from './kept-logs.ts'
 import { linkPayload } from './linked-payload.ts'
+import { killMirrors, releaseDeposedPrimaries } from './mirror-process.ts'
 import { type NatKind, NatLab, type Site, type SiteKind, type SiteOptions } from './nat-lab.ts'
 import { type RealHost, RealServer } from './real-server.ts'
 import { Server } from './server.ts'
@@ -37,11 +38,13 @@ export class Lab {
   readonly #servers: Server[] = []
   readonly #rendezvous = new Map<string, { host: Host; address: string; child: Subprocess }>()
   readonly #ownHosts = new Set<Host>()
+  readonly #stopWatching: () => void
   #segment: NatLab | undefined
 
   private constructor(name: string) {
     process.env.SKEIN_ADDON_DIRECTORY = addonDirectory
     this.#name = name
+    this.#stopWatching = releaseDeposedPrimaries(directoryOf(name))
   }
 
   /** A lab of its own for a test: two that run at once do not meet. */
@@ -65,6 +68,7 @@ export class Lab {
     const lab = new Lab(name)
     const directory = directoryOf(name)
     keepLogs(directory)
+    await killMirrors(Host.all(`${lab.#prefix}-`))
     for (const server of await readdir(directory).catch(() => [])) {
       const host = Host.find(lab.#hostName(server))
       if (host === undefined) continue
@@ -193,6 +197,7 @@ export class Lab {
       await server.remove()
       if (this.#ownHosts.delete(server.host)) await server.host.remove()
     }
+    this.#stopWatching()
     await this.#segment?.close()
     this.#segment = undefined
     await rm(directoryOf(this.#name), { recursive: true, force: true })

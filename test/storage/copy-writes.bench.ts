@@ -1,6 +1,6 @@
 /**
  * What a `copied` volume writes to the disks of its two servers, with one synced append of 200 bytes a second. Each server has
- * its own ext4 device. EVERY replaces the pace of `skein-protected` with a fixed interval. DURATION sets the length of the
+ * its own ext4 device. EVERY sets the interval between copies. DURATION sets the length of the
  * measurement, and SETTLE that of the writing before it. All are in seconds.
  */
 import { readFileSync } from 'node:fs'

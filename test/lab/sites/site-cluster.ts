@@ -7,6 +7,7 @@ import { output } from '../command.ts'
 import type { Line } from '../delay-box.ts'
 import type { Host } from '../host.ts'
 import { builtExecutable, Lab, type ServerEquipment } from '../lab.ts'
+import { killMirrors } from '../mirror-process.ts'
 import type { RealHost } from '../real-server.ts'
 import type { Server } from '../server.ts'
 import { SmallDisk } from '../small-disk.ts'
@@ -191,6 +192,7 @@ export class SiteCluster {
 
   async powerOffAll(): Promise<void> {
     await Promise.all(this.servers.filter(({ pid }) => pid !== undefined).map((server) => server.end('SIGKILL')))
+    await killMirrors(this.servers.map(({ host }) => host))
     for (const server of this.servers) await server.powerOff()
   }
 
