@@ -1,5 +1,6 @@
 /** Leaving, growing, settling and new epochs: the refusals and limits that the simulation does not assert. */
 import { describe, expect, test } from 'bun:test'
+import { Primary } from './primary.ts'
 import { bytes, hello, markedRegions, tellStandby } from './test/messages.ts'
 import { Pair } from './test/pair.ts'
 import { connect, durableHeader, geometry, newDisk } from './test/server.ts'
@@ -13,6 +14,28 @@ describe('a standby that leaves', () => {
     pair.b.cutPower()
     expect([pair.openPrimary(pair.b, 2).state, durableHeader(pair.b.disk)?.epoch]).toEqual(['outdated', 2])
     expect([pair.openPrimary(pair.b, 2, true).state, durableHeader(pair.b.disk)?.isOutdated]).toEqual(['done', false])
+  })
+
+  test('waits until its primary is alone, and shows that it has left', () => {
+    const pair = Pair.inSync()
+    const standby = pair.b.standby!
+    pair.pause(pair.a)
+    const change = pair.run(standby.nextChange())
+    const leaving = pair.run(standby.leave())
+    expect([leaving.state, change.state, standby.status.link]).toEqual(['held', 'done', 'absent'])
+    pair.resume()
+    expect(leaving.state).toBe('done')
+  })
+
+  test('is in sync again only when its mark is gone, and a forced promotion also removes the mark first', () => {
+    const pair = Pair.inSync()
+    pair.run(pair.b.standby!.leave())
+    connect(pair.a, pair.b)
+    while (pair.primary.status.standby !== 'in-sync') expect(pair.scheduler.step()).toBe(true)
+    expect(durableHeader(pair.b.disk)?.isOutdated).toBe(false)
+    pair.run(pair.b.standby!.leave())
+    pair.b.killProcess()
+    expect(pair.trace(pair.b, () => Primary.open(pair.b.files(), 1, { isForced: true }))).toEndWith('sync, done')
   })
 
   test('stays promotable if no primary can hear it', () => {
@@ -117,9 +140,10 @@ describe('settling', () => {
     pair.write(0, 1)
     expect([pair.run(pair.primary.settle()).state, markedRegions(pair)]).toEqual(['done', [0]])
     pair.connect()
-    pair.write(12, 0)
     pair.pause(pair.b)
+    pair.write(12, 0)
     const settling = [pair.run(pair.primary.settle()), pair.run(pair.b.standby!.settle())]
+    expect(settling.map(({ state }) => state)).toEqual(['held', 'held'])
     pair.disconnect()
     settling.push(pair.run(pair.primary.settle()), pair.run(pair.b.standby!.settle()))
     expect(settling.map(({ state }) => state)).toEqual(['done', 'done', 'done', 'done'])
