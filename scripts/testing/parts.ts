@@ -46,6 +46,7 @@ export function allParts(): Part[] {
     ...fileByFile('conformance', 60),
     ...fileByFile('cluster', 20),
     ...fileByFile('fault', 20),
+    ...fileByFile('storage', 20),
     ...fileByFile('drill', 20),
   ]
   return parts.filter(({ files }) => files.length > 0)
