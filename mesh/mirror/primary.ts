@@ -129,6 +129,10 @@ export class Primary {
     }
   }
 
+  get sizeBytes(): number {
+    return this.#replica.geometry.sizeBytes
+  }
+
   /** Resolves when the status may have changed. */
   nextChange(): Promise<void> {
     return this.#changed.next()
@@ -152,7 +156,7 @@ export class Primary {
   /** Completes when the changes that completed before the call are on both disks, or on this one if it is alone. */
   async flush(): Promise<void> {
     const position = this.#position
-    this.#requestSync()
+    this.startSync()
     await this.#until(() => this.#isConfirmed(position))
   }
 
@@ -223,7 +227,7 @@ export class Primary {
     const hasEnded = (): boolean => session !== this.#session
     await this.#until(() => hasEnded() || this.#runningChanges === 0 || this.#isDiskFull)
     const position = this.#position
-    this.#requestSync()
+    this.startSync()
     await this.#until(() => hasEnded() || this.#isConfirmed(position))
     await Promise.all([this.#sweepIfShared(), this.#sweepIfShared()])
   }
@@ -237,7 +241,7 @@ export class Primary {
   /** Clears the write intents of regions without a change since the previous call. Call it at intervals. */
   sweep(): void {
     this.#inBackground(this.#sweepIfShared())
-    this.#requestSync()
+    this.startSync()
   }
 
   /** Checks one region on both disks, and repairs it. The shell sets the pace. Rejects if the connection breaks. */
@@ -315,7 +319,7 @@ export class Primary {
     // Each change costs at least a block, so that the window also limits the number of messages.
     this.#position += Math.max(change.type === 'write' ? change.bytes.length : 0, this.#replica.geometry.blockBytes)
     this.#stream(change)
-    if (this.#position - this.#requestedPosition >= this.#limits.windowBytes / 2) this.#requestSync()
+    if (this.#position - this.#requestedPosition >= this.#limits.windowBytes / 2) this.startSync()
   }
 
   #stream(message: Message): void {
@@ -347,8 +351,8 @@ export class Primary {
     await this.#intents.sweep()
   }
 
-  /** Starts the syncs of both disks in parallel. */
-  #requestSync(): void {
+  /** Starts the syncs of both disks in parallel. A shell may call it when it expects a flush. */
+  startSync(): void {
     const position = this.#position
     if (position === this.#requestedPosition) return
     this.#requestedPosition = position

@@ -37,12 +37,13 @@ export class Channel {
     stream.expect(lengthBytes, this.#receiveLength)
   }
 
-  /** The plaintext is the length of the JSON, the message as JSON without its `bytes`, and these bytes. */
+  /** A frame's head is the message as JSON, and its body has the message's `bytes`. */
   send(message: WireMessage): void {
     const bytes = 'bytes' in message ? message.bytes : undefined
-    const head = Buffer.from(`..${JSON.stringify(bytes ? { ...message, bytes: true } : message)}`)
-    head.writeUInt16LE(head.length - 2)
+    const head = Buffer.from(JSON.stringify(bytes ? { ...message, bytes: true } : message))
     this.#stream.write(...this.#outgoing.encrypt(head, bytes))
+    // The standby's sync is the longer path, so it starts before the local one.
+    if (message.type === 'flush') this.#stream.flush()
   }
 
   /** Tells the other side the reason, if the socket has room. */
@@ -70,9 +71,8 @@ export class Channel {
     if (!plaintext) throw damaged()
     this.#limitBytes = maxFrameBytes
     this.#stream.expect(lengthBytes, this.#receiveLength)
-    const end = 2 + plaintext.readUInt16LE()
-    const message = JSON.parse(plaintext.toString('utf8', 2, end)) as WireMessage
-    if ('bytes' in message) message.bytes = plaintext.subarray(end)
+    const message = JSON.parse(plaintext.head.toString()) as WireMessage
+    if ('bytes' in message) message.bytes = plaintext.body
     if (message.type !== 'goodbye') this.onMessage(message)
     else this.#end(reportedByPeer(message))
   }

@@ -4,6 +4,12 @@ import { basename, dirname, join } from 'node:path'
 import { runDiskProgram, tryProgram } from '../../program/program.ts'
 
 const probeMs = 2000
+/**
+ * The loop device serves its queue in order, so a commit waits for all bulk writes in it. A short queue keeps them in
+ * front of the device, where the kernel takes turns. A request of 1 MiB is one FUSE request.
+ */
+const queueOptions = { nr_requests: '4', max_sectors_kb: '1024' }
+const defaultRequests = '128'
 
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
 
@@ -57,6 +63,8 @@ export async function attachDevice(fuseFile: string, { isSparse = false } = {}):
   const device = attached ?? (await runDiskProgram(['losetup', '--find', '--show', path])).trim()
   // With direct I/O, the device submits several requests at once.
   await tryProgram(['losetup', '--direct-io=on', device], { timeoutMs: Infinity })
+  // These affect only the speed, and some kernels may refuse them.
+  for (const [name, value] of Object.entries(queueOptions)) await setQueueOption(device, name, value).catch(() => {})
   if (!isSparse) await setQueueOption(device, 'discard_max_bytes', '0')
   return device
 }
@@ -66,9 +74,13 @@ export async function detachDevice(fuseFile: string): Promise<void> {
   const path = existsSync(dirname(fuseFile)) && resolved(fuseFile)
   if (!path || !mountedAt(path)) return
   for (const device of await devicesOf(path)) {
-    // The limit would outlive the attachment and affect the device's next user.
-    const limit = attribute(queueFile(device, 'discard_max_hw_bytes'))
-    await setQueueOption(device, 'discard_max_bytes', limit).catch(() => {})
+    // The options would outlive the attachment and affect the device's next user.
+    const defaults = {
+      discard_max_bytes: attribute(queueFile(device, 'discard_max_hw_bytes')),
+      max_sectors_kb: attribute(queueFile(device, 'max_hw_sectors_kb')),
+      nr_requests: defaultRequests,
+    }
+    for (const [name, value] of Object.entries(defaults)) await setQueueOption(device, name, value).catch(() => {})
     await runDiskProgram(['losetup', '--detach', device])
   }
   const { exitCode } = await tryProgram(['stat', '--file-system', path], { timeoutMs: probeMs })

@@ -1,9 +1,11 @@
 /** The core's files on Linux. */
-import { close, fdatasync, open as openFile, read, write, writeSync } from 'node:fs'
+import { ptr } from 'bun:ffi'
+import { close, fdatasync, constants as fileFlags, open as openFile, read, write, writeSync } from 'node:fs'
 import { constants } from 'node:os'
 import { promisify } from 'node:util'
 import type { Range } from '../geometry.ts'
 import type { ImageFile } from '../ports.ts'
+import { pageBytes } from './buffers.ts'
 import type { VolumeFiles } from './control.ts'
 import { sleep } from './event-loop.ts'
 import { checked, errno, lastError, libc } from './libc.ts'
@@ -11,10 +13,13 @@ import { checked, errno, lastError, libc } from './libc.ts'
 const [adviseRandom, adviseDontNeed] = [1, 4]
 const [seekEnd, seekData] = [2, 3]
 const punchHoleAndKeepSize = 3
+/** O_DIRECT. */
+const directIo = process.arch === 'arm64' ? 0o200000 : 0o40000
+const directFromBytes = 128 << 10
 const zeroStepBytes = 1 << 20
 const dropStepBytes = 64 << 20
-/** After a write that took this long, the file's writes go through the thread pool for a while. */
-const slowWriteMs = 20
+/** A disk whose write or sync takes this long gets its writes through the thread pool. */
+const slowMs = 20
 const avoidBlockingMs = 2000
 
 type Transfer = (
@@ -46,44 +51,50 @@ export class LinuxFile implements ImageFile {
   /** Set while the cache is known to be right, so that opening the image need not drop it. */
   keepsCache = false
   readonly #fd: number
+  /** With O_DIRECT, unless the file system lacks that. */
+  readonly #directFd: number | undefined
   readonly #isSparse: boolean
   #slowUntilMs = 0
+  #syncStartMs = Infinity
+  #runningDirectReads = 0
 
-  private constructor(fd: number, isSparse: boolean) {
+  private constructor(fd: number, directFd: number | undefined, isSparse: boolean) {
     this.#fd = fd
+    this.#directFd = directFd
     this.#isSparse = isSparse
   }
 
-  static async open(path: string, isSparse: boolean): Promise<LinuxFile> {
+  static async open(path: string, { isSparse = false, isImage = false } = {}): Promise<LinuxFile> {
     const fd = await promisify(openFile)(path, 'r+')
     // The volume's file system reads ahead itself. Cached pages would also make unwritten space count as data.
     libc.posix_fadvise(fd, 0, 0, adviseRandom)
-    return new LinuxFile(fd, isSparse)
+    const openDirect = () =>
+      promisify(openFile)(`/proc/self/fd/${fd}`, fileFlags.O_RDWR | directIo).catch(() => undefined)
+    return new LinuxFile(fd, isImage ? await openDirect() : undefined, isSparse)
   }
 
   async size(): Promise<number> {
     return Number(libc.lseek(this.#fd, 0, seekEnd))
   }
 
-  read(offset: number, into: Uint8Array): Promise<void> {
-    return transferAll(read, this.#fd, offset, into)
+  async read(offset: number, into: Uint8Array): Promise<void> {
+    if (!this.#suitsDirectIo(offset, into)) return transferAll(read, this.#fd, offset, into)
+    this.#runningDirectReads++
+    await this.#transferDirectly(read, offset, into).finally(() => this.#runningDirectReads--)
   }
 
-  /** A write to the page cache is usually faster than a switch to another thread. */
   async write(offset: number, bytes: Uint8Array): Promise<void> {
-    const startMs = performance.now()
-    if (startMs < this.#slowUntilMs) await transferAll(write, this.#fd, offset, bytes)
-    else
-      for (let done = 0; done < bytes.length;)
-        done += writeSync(this.#fd, bytes, done, bytes.length - done, offset + done)
-    const endMs = performance.now()
-    if (endMs - startMs > slowWriteMs) this.#slowUntilMs = endMs + avoidBlockingMs
+    await (this.#suitsDirectIo(offset, bytes)
+      ? this.#transferDirectly(write, offset, bytes)
+      : this.#writeToCache(offset, bytes))
     this.onWritten?.(bytes)
   }
 
   sync(): Promise<void> {
+    this.#syncStartMs = performance.now()
     return new Promise((resolve, reject) =>
       fdatasync(this.#fd, (error) => {
+        this.#syncStartMs = Infinity
         if (!error) return resolve()
         this.syncError ??= error
         reject(error)
@@ -126,8 +137,33 @@ export class LinuxFile implements ImageFile {
     throw lastError('cannot search for data')
   }
 
-  close(): Promise<void> {
-    return new Promise((resolve) => close(this.#fd, () => resolve()))
+  async close(): Promise<void> {
+    for (const fd of [this.#fd, this.#directFd]) if (fd !== undefined) await promisify(close)(fd).catch(() => {})
+  }
+
+  /** Bulk data bypasses the cache. That saves a copy and the host's memory, and leaves a sync little to wait for. */
+  #suitsDirectIo(offset: number, bytes: Uint8Array): boolean {
+    if (this.#directFd === undefined || bytes.length < directFromBytes) return false
+    return offset % pageBytes === 0 && bytes.length % pageBytes === 0 && ptr(bytes) % pageBytes === 0
+  }
+
+  /** Some file systems need a larger alignment. */
+  #transferDirectly(call: Transfer, offset: number, bytes: Uint8Array): Promise<void> {
+    return transferAll(call, this.#directFd!, offset, bytes).catch((error) =>
+      error.code === 'EINVAL' ? transferAll(call, this.#fd, offset, bytes) : Promise.reject(error),
+    )
+  }
+
+  /** Blocks this thread, which is faster than a switch to another, unless the disk is slow or direct reads hold the file's lock. */
+  async #writeToCache(offset: number, bytes: Uint8Array): Promise<void> {
+    const startMs = performance.now()
+    const isSlow = startMs < this.#slowUntilMs || startMs > this.#syncStartMs + slowMs
+    if (isSlow || this.#runningDirectReads > 0) await transferAll(write, this.#fd, offset, bytes)
+    else
+      for (let done = 0; done < bytes.length;)
+        done += writeSync(this.#fd, bytes, done, bytes.length - done, offset + done)
+    const endMs = performance.now()
+    if (endMs - startMs > slowMs) this.#slowUntilMs = endMs + avoidBlockingMs
   }
 }
 
@@ -144,8 +180,8 @@ export async function closeFiles({ image, metadata }: OpenFiles): Promise<void> 
 export async function withFiles<T>(paths: VolumeFiles, use: (files: OpenFiles) => Promise<T>): Promise<T> {
   const opened: LinuxFile[] = []
   try {
-    opened.push(await LinuxFile.open(paths.image, paths.isSparse ?? false))
-    opened.push(await LinuxFile.open(paths.metadata, false))
+    opened.push(await LinuxFile.open(paths.image, { isImage: true, isSparse: paths.isSparse ?? false }))
+    opened.push(await LinuxFile.open(paths.metadata))
     return await use({ image: opened[0]!, metadata: opened[1]! })
   } catch (error) {
     await Promise.all(opened.map((file) => file.close()))

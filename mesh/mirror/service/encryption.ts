@@ -11,6 +11,7 @@ const magic = Buffer.from('skein-mirror 1\r\n')
 export const nonceBytes = 32
 export const greetingBytes = magic.length + nonceBytes + 32
 export const lengthBytes = 4
+const headLengthBytes = 2
 export const tagBytes = 16
 /** AES-GCM stays far within its limits for one key. Each frame counts as at least 4 KiB. */
 const defaultBytesPerKey = 2 ** 36
@@ -46,27 +47,36 @@ export class FrameCipher {
     this.#bytesPerKey = bytesPerKey
   }
 
-  /** Returns the pieces of a frame: the length of the rest, the ciphertext and the tag. */
+  /** Returns the pieces of a frame: the length of the rest, the length of the head, both ciphertexts, and the tag. */
   encrypt(head: Uint8Array, body?: Uint8Array): Buffer[] {
-    const length = head.length + (body?.length ?? 0) + tagBytes
+    const length = headLengthBytes + head.length + (body?.length ?? 0) + tagBytes
     this.#advance(length)
-    const cipher = createCipheriv('aes-256-gcm', this.#key, this.#nonce)
-    const pieces = [Buffer.allocUnsafe(lengthBytes), cipher.update(head)]
-    pieces[0]!.writeUInt32LE(length)
+    const lengths = Buffer.allocUnsafe(lengthBytes + headLengthBytes)
+    lengths.writeUInt32LE(length)
+    lengths.writeUInt16LE(head.length, lengthBytes)
+    const cipher = createCipheriv('aes-256-gcm', this.#key, this.#nonce).setAAD(lengths.subarray(lengthBytes))
+    const pieces = [lengths, cipher.update(head)]
     if (body?.length) pieces.push(cipher.update(body))
     cipher.final()
     pieces.push(cipher.getAuthTag())
     return pieces
   }
 
-  /** Takes a frame without its length, which the tag covers too. Returns undefined if it is not authentic. */
-  decrypt(frame: Buffer): Buffer | undefined {
+  /**
+   * Takes a frame without its first length, which the tag covers too. Returns undefined if it is not authentic. The body
+   * gets memory of its own, which is aligned for direct I/O if it is large.
+   */
+  decrypt(frame: Buffer): { head: Buffer; body: Buffer } | undefined {
     this.#advance(frame.length)
+    const bodyStart = headLengthBytes + frame.readUInt16LE()
+    if (bodyStart + tagBytes > frame.length) return undefined
     const cipher = createDecipheriv('aes-256-gcm', this.#key, this.#nonce, { authTagLength: tagBytes })
-    const plaintext = cipher.setAuthTag(frame.subarray(-tagBytes)).update(frame.subarray(0, -tagBytes))
+    cipher.setAAD(frame.subarray(0, headLengthBytes)).setAuthTag(frame.subarray(-tagBytes))
+    const head = cipher.update(frame.subarray(headLengthBytes, bodyStart))
+    const body = cipher.update(frame.subarray(bodyStart, -tagBytes))
     try {
       cipher.final()
-      return plaintext
+      return { head, body }
     } catch {
       return undefined
     }

@@ -1,6 +1,6 @@
 /**
  * Waits for descriptors and timers. Bun's event loop cannot watch a FUSE descriptor or inherit a listener, so this one
- * blocks in its place, and lets Bun take a turn after each wake-up. Bun's timers do not wake it: use `after`.
+ * blocks in its place, and lets Bun take a turn when it needs one. Bun's timers do not wake it: use `after`.
  */
 import { drainMicrotasks } from 'bun:jsc'
 import { readdirSync, readlinkSync } from 'node:fs'
@@ -17,6 +17,8 @@ export interface Timer {
 const [eventWords, dataWord] = process.arch === 'x64' ? [3, 1] : [4, 2]
 const [add, remove, modify] = [1, 2, 3]
 const maxEvents = 64
+/** Bun gets a turn when its thread pool has a result, and after this many for its housekeeping. */
+const maxTurnsInARow = 256
 
 const handlers = new Map<number, (events: number) => void>()
 const timers = new Set<{ dueMs: number; run: () => void }>()
@@ -24,6 +26,7 @@ const events = new Int32Array(maxEvents * eventWords)
 const bunsEpoll = findBunsEpoll()
 const epoll = checked(libc.epoll_create1(closeOnExec), 'cannot create an event loop')
 let nextDueMs = Infinity
+let turnsLeft = 0
 let deferred: (() => void)[] = []
 
 /** It becomes readable when a call in Bun's thread pool completes. */
@@ -114,10 +117,14 @@ function turn(): void {
     finishWork()
   }
   if (count >= 0) runDueTimers()
-  setImmediate(turn)
+}
+
+function takeTurns(): void {
+  for (turnsLeft = maxTurnsInARow; turnsLeft > 0; turnsLeft--) turn()
+  setImmediate(takeTurns)
 }
 
 export function startEventLoop(): void {
-  watch(bunsEpoll, readable, () => {})
-  setImmediate(turn)
+  watch(bunsEpoll, readable, () => (turnsLeft = 0))
+  setImmediate(takeTurns)
 }

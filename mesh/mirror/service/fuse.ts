@@ -1,6 +1,7 @@
 /** Serves a FUSE file system whose root is one regular file. The offsets are those of linux/fuse.h, protocol 7.31. */
 import { constants as fileConstants, openSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
+import { maxTransferBytes, pageBytes, transferBuffers } from './buffers.ts'
 import { closeWatched, readable, unwatch, watch } from './event-loop.ts'
 import { cString, errno, lastError, libc, nonBlocking } from './libc.ts'
 
@@ -37,31 +38,17 @@ const unanswered = [2, 36, 42]
 const initFlags = { asyncRead: 1, bigWrites: 1 << 5, asyncDirectIo: 1 << 15, maxPages: 1 << 22 }
 const openDirectIo = 1
 const punchHoleAndKeepSize = 3
-const invalidateInode = 2
 const [inHeaderBytes, writeHeaderBytes, outHeaderBytes] = [40, 80, 16]
 const [noSuidNoDevNoExec, unmountLazily, noFollow] = [14, 2, 8]
 
-const maxTransferBytes = 1 << 20
-const bufferBytes = maxTransferBytes + 4096
 /** The kernel sends no more asynchronous reads and writes than this at once. */
 const maxBackground = 8
 /** Further requests wait in the kernel. */
 const maxRunning = 16
 /** Shorter requests are copied, so that they do not occupy a whole buffer while they wait. */
 const copyBelowBytes = 64 << 10
-const maxSpareBuffers = 4
 
-/** Shared by all volumes. */
-const spareBuffers: Buffer[] = []
 const shortReply = Buffer.alloc(256)
-
-const takeBuffer = (): Buffer => spareBuffers.pop() ?? Buffer.allocUnsafeSlow(bufferBytes)
-
-function returnBuffer({ buffer }: Buffer): void {
-  if (buffer.byteLength !== bufferBytes) return
-  if (spareBuffers.length < maxSpareBuffers) spareBuffers.push(Buffer.from(buffer))
-  else (buffer as ArrayBuffer).transfer(0)
-}
 
 const readUint64 = (bytes: Buffer, at: number): number => bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32
 
@@ -127,18 +114,6 @@ export class FuseServer {
     closeFuse({ fd: this.#fd, path: this.#path })
   }
 
-  /** Makes the kernel ask for the size again. */
-  announceSize(): void {
-    if (this.#state === 'detached') return
-    const notice = Buffer.alloc(outHeaderBytes + 24)
-    notice.writeUInt32LE(notice.length, 0)
-    notice.writeInt32LE(invalidateInode, 4)
-    notice.writeUInt32LE(1, 16)
-    // A negative offset leaves the cached pages alone.
-    notice.writeBigInt64LE(-1n, 24)
-    libc.write(this.#fd, notice, notice.length)
-  }
-
   #updateWatch(): void {
     const isWanted = this.#state === 'serving' && this.#running.size < maxRunning
     if (isWanted === this.#isWatched) return
@@ -148,14 +123,14 @@ export class FuseServer {
   }
 
   readonly #receive = (): void => {
-    const buffer = takeBuffer()
+    const buffer = transferBuffers.take(maxTransferBytes + pageBytes, writeHeaderBytes)
     const length = libc.read(this.#fd, buffer, buffer.length)
     // Any other error means that somebody has unmounted the file.
     if (length < 0 && ![EAGAIN, EINTR, ENOENT].includes(errno())) void this.pause()
     if (length >= copyBelowBytes) this.#handle(buffer.subarray(0, length))
     else {
-      spareBuffers.push(buffer)
       if (length > 0) this.#handle(Buffer.from(buffer.subarray(0, length)))
+      transferBuffers.release(buffer)
     }
   }
 
@@ -179,7 +154,7 @@ export class FuseServer {
     this.#updateWatch()
     const end = (): void => {
       this.#running.delete(request)
-      returnBuffer(request)
+      transferBuffers.release(request)
       this.#updateWatch()
       if (this.#running.size > 0) return
       this.#drained?.resolve()
@@ -194,10 +169,13 @@ export class FuseServer {
   async #read(request: Buffer): Promise<void> {
     const offset = readUint64(request, inHeaderBytes + 8)
     const length = Math.max(0, Math.min(request.readUInt32LE(inHeaderBytes + 16), this.#device.sizeBytes - offset))
-    const reply = length < copyBelowBytes ? Buffer.allocUnsafe(outHeaderBytes + length) : takeBuffer()
+    const reply =
+      length < copyBelowBytes
+        ? Buffer.allocUnsafe(outHeaderBytes + length)
+        : transferBuffers.take(outHeaderBytes + length, outHeaderBytes)
     if (length > 0) await this.#device.read(offset, reply.subarray(outHeaderBytes, outHeaderBytes + length))
     this.#send(request, 0, reply, length)
-    returnBuffer(reply)
+    transferBuffers.release(reply)
   }
 
   async #write(request: Buffer): Promise<void> {

@@ -1,6 +1,7 @@
 /** Joins a `Primary` to its files, its FUSE file, its connection and its timers. */
 import { MirrorError } from '../error.ts'
 import { Primary } from '../primary.ts'
+import { CommitPredictor } from './commit-predictor.ts'
 import type { VolumeRequests, VolumeStatus } from './control.ts'
 import { Dialer } from './dialer.ts'
 import { closeFiles, type OpenFiles, withFiles } from './disk-file.ts'
@@ -87,11 +88,6 @@ export class PrimaryVolume implements Volume {
     this.#linkProblem = undefined
   }
 
-  async grow(sizeBytes: number): Promise<void> {
-    await this.core.grow(sizeBytes)
-    this.#fuse.announceSize()
-  }
-
   /** Leaves a running check alone. */
   check(fromRegion: number): void {
     if (!Number.isInteger(fromRegion) || fromRegion < 0)
@@ -131,21 +127,27 @@ export class PrimaryVolume implements Volume {
 
   #device(): BlockDevice {
     const { core } = this
+    const commits = new CommitPredictor()
     return {
       get sizeBytes() {
-        return core.status.header.geometry.sizeBytes
+        return core.sizeBytes
       },
       canDiscard: this.#parameters.isSparse ?? false,
       read: (offset, into) => core.read(offset, into),
-      write: (offset, bytes) => {
+      write: async (offset, bytes) => {
         this.#sweepLater()
-        return core.write(offset, bytes)
+        await core.write(offset, bytes)
+        // The syncs then run while the reply and the flush travel through the kernel.
+        if (commits.wrote()) core.startSync()
       },
       discard: (offset, length) => {
         this.#sweepLater()
         return core.discard(offset, length)
       },
-      flush: () => core.flush(),
+      flush: () => {
+        commits.flushed()
+        return core.flush()
+      },
     }
   }
 

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { lockCode } from '../../thread/lock-code.ts'
 import { raisePriority } from '../../thread/priority.ts'
+import { runtimeSettings } from '../../thread/runtime-settings.ts'
 import type { Program } from './exec.ts'
 import { libc } from './libc.ts'
 
@@ -9,6 +10,7 @@ const [setIoFlusher, getIoFlusher] = [57, 58]
 
 /** Bun reads these only at its start. */
 const settings = {
+  ...runtimeSettings,
   // Threads start on demand. With the default of one for each CPU, a few slow syncs would stall every volume.
   UV_THREADPOOL_SIZE: '64',
 }

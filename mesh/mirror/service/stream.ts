@@ -1,7 +1,7 @@
 /** A connected, non-blocking socket. */
 import { writevSync } from 'node:fs'
 import { constants } from 'node:os'
-import { free } from './buffers.ts'
+import { free, transferBuffers } from './buffers.ts'
 import { closeWatched, defer, readable, watch, writable } from './event-loop.ts'
 import { errno, lastError, libc } from './libc.ts'
 
@@ -45,12 +45,12 @@ export class Stream {
     this.#output.push(...buffers)
   }
 
-  /** Passes as much of the output to the socket as fits. */
+  /** Passes as much of the output to the socket as fits. Never calls `onEnd` before it returns. */
   flush(): void {
     try {
       while (this.#output.length > 0 && this.#send());
     } catch (error) {
-      if ((error as { code?: string }).code !== 'EAGAIN') this.#end(error as Error)
+      if ((error as { code?: string }).code !== 'EAGAIN') defer(() => this.#end(error as Error))
     }
     const isBlocked = this.#output.length > 0
     if (this.#isClosed || isBlocked === this.#isBlocked) return
@@ -105,14 +105,14 @@ export class Stream {
     if (this.#partialLength < partial.length) return
     this.#partial = undefined
     this.#expected!.receive(partial)
-    free(partial)
+    transferBuffers.release(partial)
   }
 
   #split(end: number): void {
     for (let start = 0; start < end && !this.#isClosed;) {
       const { length, receive } = this.#expected!
       if (start + length > end) {
-        this.#partial = Buffer.allocUnsafeSlow(length)
+        this.#partial = length > shared.length ? transferBuffers.take(length) : Buffer.allocUnsafeSlow(length)
         this.#partialLength = shared.copy(this.#partial, 0, start, end)
       } else receive(shared.subarray(start, start + length))
       start += length

@@ -126,7 +126,7 @@ export class Volumes {
       case 'leave':
         return { completion: this.#standby(volume).leave() }
       case 'grow':
-        return { completion: this.#primary(volume).grow(parameters.sizeBytes) }
+        return { completion: this.#primary(volume).core.grow(parameters.sizeBytes) }
       case 'check':
         this.#primary(volume).check(parameters.fromRegion)
         return {}
