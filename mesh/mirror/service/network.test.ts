@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { output } from '../../../test/lab/command.ts'
 import { createGreeting, greetingBytes, nonceBytes } from './encryption.ts'
-import { createMirror, link, newKey, openVolume, overwrite, port, Server } from './test/servers.ts'
+import { createMirror, fromSource, link, newKey, openVolume, overwrite, port, Server } from './test/servers.ts'
 
 setDefaultTimeout(120_000)
 
@@ -115,4 +115,22 @@ test('a standby that stops responding holds only its own volume, and is disconne
   b.process.kill('SIGCONT')
   await held
   await output(['cmp', a.files('slow').image, b.files('slow').image])
+})
+
+test('both sides of an idle mirror notice a network that drops everything, and meet again', async () => {
+  const [, ...script] = fromSource.argv
+  const behind = (...argv: string[]) => ({ executable: argv[0]!, argv: [...argv, fromSource.executable, ...script] })
+  await using a = await Server.create(behind('unshare', '--net'))
+  const inside = ['nsenter', '--net', '--target', `${a.process.pid}`]
+  await using b = await Server.create(behind(...inside))
+  await output([...inside, 'ip', 'link', 'set', 'lo', 'up'])
+  await createMirror(a, b, 'v', 8)
+  await output([
+    ...inside,
+    'nft',
+    'add table ip cable; add chain ip cable in { type filter hook input priority 0; policy drop; }',
+  ])
+  for (const server of [a, b]) await server.untilStatus('v', { link: 'absent' })
+  await output([...inside, 'nft', 'delete table ip cable'])
+  await a.untilStatus('v', { link: 'in-sync' })
 })
