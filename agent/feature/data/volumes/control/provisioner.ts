@@ -214,5 +214,9 @@ async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<s
   // A clone stays in the site of its source if it can.
   const source = spec.source && 'volume' in spec.source ? view.volumes.get(spec.source.volume) : undefined
   const near = source ? candidates.filter(({ site }) => site === facts.get(source.status.primary)?.site) : []
-  return choosePrimary(spec, near) ?? choosePrimary(spec, candidates) ?? fail(request, `${needs}: see skein check`)
+  return (
+    choosePrimary(spec, near) ??
+    choosePrimary(spec, candidates) ??
+    fail(request, `${needs}: see skein check, and confirm an upgrade that waits for that`)
+  )
 }

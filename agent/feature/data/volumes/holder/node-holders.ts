@@ -60,7 +60,7 @@ export class NodeHolders {
 
   /** Deletes an orphan, or one diverged version. */
   async purge(name: string, diverged?: string): Promise<void> {
-    const { images, users } = this.parts
+    const { images } = this.parts
     const kept = diverged === undefined ? undefined : setAsideImage(images, name, diverged)
     if (kept) return images.remove(kept.record.volume).then(() => this.holders.get(name)?.wake())
     const [holder, image] = [this.holders.get(name), images.get(name)]
@@ -76,16 +76,23 @@ export class NodeHolders {
         await holder.giveUp('remove')
       })
     } else {
-      if (users.isUsed(name)) throw new Error(`a pod still uses ${name}; delete the pod first`)
       const version = image && versionIn(image)
       if (version && this.#isShownAsDiverged(image, await this.reports(version.volume)))
         throw new Error(
           `${name} is a diverged version, not an orphan; delete it with skein volumes purge ${version.volume} --diverged ${version.snapshot}`,
         )
-      for (const plugin of this.parts.plugins) if (image) await plugin.releaseOrphan?.(image)
+      await this.release(name)
       await images.remove(name)
     }
     holder?.wake()
+  }
+
+  /** See `HolderContext.releaseOrphan`. */
+  async release(name: string): Promise<void> {
+    const { images, users, plugins } = this.parts
+    if (users.isUsed(name)) throw new Error(`a pod still uses ${name}; delete the pod first`)
+    const image = images.get(name)
+    for (const plugin of plugins) if (image) await plugin.releaseOrphan?.(image)
   }
 
   async stop(): Promise<void> {

@@ -132,6 +132,8 @@ export interface HolderContext {
   /** Only volumes that have both a Volume and an image on this node. */
   held(volume: string): HeldVolume | undefined
   allHeld(): HeldVolume[]
+  /** Unmounts an image that no Volume assigns to this node, and closes its mirror. Throws while a pod uses it. */
+  releaseOrphan(image: Image): Promise<void>
   siteOf(node: string): string | undefined
   /** See `HolderParts.canMirror`. */
   canMirror(): boolean

@@ -22,7 +22,23 @@ export function setAsideImage(images: ImageStore, volume: string, snapshot: stri
 export const isUnopened = (image: Image): boolean =>
   image.record.volume === basename(image.directory) && image.record.notes?.mirror !== undefined
 
-/** Gives such an image a snapshot that can be cloned, and a new UUID, without which it could not be mounted beside the volume. */
+/**
+ * Turns a closed former mirror into a plain image with a new UUID, without which it could not be mounted beside its volume.
+ * The caller then removes the mirror's note, so that a crash repeats this.
+ */
+export async function makePlain(images: ImageStore, image: Image, snapshot?: string): Promise<void> {
+  await image.note({ isLayered: false, isFormatted: true })
+  try {
+    // Mounting replays the filesystem's log, which must be empty before the UUID changes.
+    await image.mount()
+    if (snapshot) await image.snapshot(snapshot)
+  } finally {
+    await image.close()
+  }
+  await runDiskProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
+}
+
+/** Gives such an image a snapshot that can be cloned. */
 export async function openSetAside(images: ImageStore, image: Image): Promise<SetAsideVersion> {
   const name = image.record.volume
   const dot = name.lastIndexOf('.')
@@ -31,15 +47,7 @@ export async function openSetAside(images: ImageStore, image: Image): Promise<Se
     snapshot: `diverged-image-${name.slice(dot + 1)}`,
     keptAtMs: Date.now(),
   }
-  await image.note({ isLayered: false, isFormatted: true })
-  try {
-    // Mounting replays the filesystem's log, which must be empty before the UUID changes.
-    await image.mount()
-    await image.snapshot(version.snapshot)
-  } finally {
-    await image.close()
-  }
-  await runDiskProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
+  await makePlain(images, image, version.snapshot)
   await image.note({ notes: { mirror: undefined, setAside: version } })
   return version
 }

@@ -105,7 +105,7 @@ export class MirrorProcess {
     mkdirSync(this.directory, { recursive: true, mode: 0o700 })
     const errorsPath = join(this.directory, 'errors')
     const errors = (): string => (existsSync(errorsPath) ? readFileSync(errorsPath, 'utf8').trim().slice(-2000) : '')
-    if (errors()) this.log.error('the mirror process has failed; starting it again', { error: errors() })
+    if (errors()) this.log.warn('the previous mirror process left this output', { output: errors() })
     rmSync(errorsPath, { force: true })
     const { executable, argv } = this.#command()
     startProgram([executable, ...argv.slice(1)], {

@@ -100,6 +100,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     canMirror,
     siteOf: (name) => siteOf(nodeOf(name)),
     held: (name) => images.get(name) && own.holders.get(name),
+    releaseOrphan: ({ record }) => own.release(record.volume),
     shareClients: () => shares.clients.pods(),
     allHeld: () => [...own.holders.values()].filter(({ record }) => record),
   }

@@ -2,10 +2,12 @@ import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test
 import { rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
+import { createMetadata } from '../../../../../mesh/mirror/service/metadata.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { HolderScene } from '../holder/test/holder-scene.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import { divergedVersions } from '../mirror/diverged.ts'
+import { filesIn } from '../mirror/side.ts'
 import { reconcileSnapshots } from '../source/held-snapshots.ts'
 import { orphanData } from '../source/orphan.ts'
 
@@ -66,7 +68,7 @@ test('an image that cannot be mounted is replaced only on a copy whose primary h
 })
 
 test("a mirror's diverged version is reported as an orphan only while no volume shows it", async () => {
-  const mirror = { peer: 'a', state: 'outdated', fencings: 1, slot: 0 } as const
+  const mirror = { peer: 'a', state: 'outdated', fencings: 1 } as const
   const state = { epoch: 2, primary: 'b', copies: [], mirror }
   const shown = async () => {
     await scene.run()
@@ -172,16 +174,16 @@ test('a copy that is older than the whole lineage does not keep the primary from
   expect((await scene.run())?.error).toBeUndefined()
 })
 
-test('an orphan below a mirror is a source if it has never had a peer', async () => {
+test('an orphan below a mirror is a source, unless its resync has not ended', async () => {
   await scene.node.stop()
+  const releaseOrphan = () => image().close()
   const read = () =>
-    orphanData({ images: scene.images, nodeName: 'a', held: () => undefined }, 'v', 'shop/data').catch(String)
-  await image().note({ isLayered: true })
-  expect(await read()).toContain('still mounted')
-  await image().close()
-  await image().note({ notes: { mirror: { peer: 'b' } } })
-  expect(await read()).toContain('part of a mirror')
-  await image().note({ notes: { mirror: {} } })
-  expect(await read()).toHaveProperty('source')
+    orphanData({ images: scene.images, nodeName: 'a', held: () => undefined, releaseOrphan }, 'v', 'shop/data')
+  const mirror = (isConsistent: boolean) => createMetadata(filesIn(image().directory), { volumeId: 'v', isConsistent })
+  await image().note({ isLayered: true, primaryEpoch: undefined, notes: { mirror: { peer: 'b' } } })
+  await mirror(false)
+  await expect(read()).rejects.toThrow('partly resynchronized')
+  await mirror(true)
+  expect(await read()).toMatchObject({ source: { kind: 'snapshot' }, copiedAtMs: expect.any(Number) })
   expect(image().record.notes?.mirror).toBeUndefined()
 })

@@ -1,8 +1,11 @@
+import { stat } from 'node:fs/promises'
 import type { VolumeSource } from '../../../../../api/object/volume-kind.ts'
 import { readLedger } from '../copy/ledger.ts'
 import type { HolderContext } from '../holder/plugin.ts'
 import type { ImageRecord } from '../image/image.ts'
-import { noteOf } from '../mirror/side.ts'
+import { imageFileIn } from '../image/image-file.ts'
+import { makePlain } from '../image/set-aside.ts'
+import { isCompleteMirror } from '../mirror/orphan.ts'
 import { temporaryPrefix } from './fill/temporary-snapshot.ts'
 
 export interface OrphanData {
@@ -14,7 +17,7 @@ export interface OrphanData {
 
 /** The newest data in an orphaned image of this node, as the source of a new volume. */
 export async function orphanData(
-  holder: Pick<HolderContext, 'images' | 'held' | 'nodeName'> | undefined,
+  holder: Pick<HolderContext, 'images' | 'held' | 'nodeName' | 'releaseOrphan'> | undefined,
   volume: string,
   pvc: string,
 ): Promise<OrphanData> {
@@ -26,19 +29,20 @@ export async function orphanData(
   const { record } = image
   const owner = `${record.claim.namespace}/${record.claim.name}`
   if (owner !== pvc) throw new Error(`the image ${volume} belonged to the PVC ${owner}: name that PVC`)
-  // On a single server, the image has never had a standby that could overwrite the image or share its UUID.
-  if (record.isLayered && record.mode === 'copied' && record.primaryEpoch !== undefined && !noteOf(image).peer) {
-    if (image.isMounted)
-      throw new Error('the image is still mounted through its mirror: reboot the server, and run this command again')
-    await image.note({ isLayered: false, notes: { mirror: undefined } })
-  } else if (record.isLayered)
-    throw new Error(
-      `the image was part of a mirror: reboot the server, then read it with mount -o loop,ro ${image.directory}/image /mnt`,
-    )
+  // A standby's image ends with its last change, and the primary may have continued alone.
+  const wasStandby = record.isLayered && record.primaryEpoch === undefined
+  const copiedAtMs = wasStandby ? (await stat(imageFileIn(image.directory))).mtimeMs : undefined
+  if (record.isLayered) {
+    await holder.releaseOrphan(image)
+    if (!(await isCompleteMirror(image)))
+      throw new Error(`the image ${volume} is a partly resynchronized mirror: use the image on another node`)
+    await makePlain(holder.images, image)
+    await image.note({ notes: { mirror: undefined } })
+  }
   await image.mount()
   const sourceOf = (snapshot: string) => ({ kind: 'snapshot', volume, snapshot, node: holder.nodeName }) as const
   if (image.hasData())
-    return { record, source: sourceOf((await image.snapshot(temporaryPrefix + crypto.randomUUID())).name) }
+    return { record, source: sourceOf((await image.snapshot(temporaryPrefix + crypto.randomUUID())).name), copiedAtMs }
   const newest = (await readLedger(image)).versions.at(-1)
   if (!newest) throw new Error(`the image ${volume} has no complete copy: use the image on another node`)
   return { record, source: sourceOf(newest.name), copiedAtMs: newest.takenAtMs }

@@ -1,12 +1,11 @@
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { Header } from '../../../../../../mesh/mirror/header.ts'
 import { isOnTrial } from '../../../../../framework/release.ts'
 import type { HolderContext } from '../../holder/plugin.ts'
 import { MirrorLayer } from '../layer.ts'
 import { mayStay, mustFence } from './decisions.ts'
 import { DrbdDevice, type DrbdStatus, releaseHost, removePortGuard } from './device.ts'
-import { type DrbdNote, drbdNoteOf, headerBytes, type ImageState, imageStateOf } from './stored-state.ts'
+import { type DrbdNote, drbdNoteOf, metadataFileOf, readImageState } from './stored-state.ts'
 
 /** The holder does nothing else while the pods stop. */
 const maxGraceMs = 300_000
@@ -52,10 +51,6 @@ export class DrbdLayer extends MirrorLayer {
     return drbdNoteOf(this.side.held.image.record)
   }
 
-  get #metadataFile(): string {
-    return join(this.side.held.image.directory, 'mirror-metadata')
-  }
-
   get #stays(): boolean {
     const { drbd, side } = this
     if (!drbd || this.#isLeaving || drbd.isPrimary !== (side.held.role === 'primary')) return false
@@ -87,7 +82,7 @@ export class DrbdLayer extends MirrorLayer {
   override async divergence(): ReturnType<MirrorLayer['divergence']> {
     if (!this.#note.hasMetadata) return super.divergence()
     await this.#removeDevice()
-    const { isAlone, isConsistent } = await this.#storedState()
+    const { isAlone, isConsistent } = await readImageState(this.side.held.image)
     return isAlone ? 'wrote-alone' : isConsistent && this.side.state.confirmedEpoch ? 'possible' : 'none'
   }
 
@@ -201,16 +196,10 @@ export class DrbdLayer extends MirrorLayer {
     const note = { isDistrusted: needsFullResync, forced: isForced ? { epoch: forcedEpoch, count: 1 } : undefined }
     // A standby of the present primary has seen every earlier choice of a primary, so none makes it a diverged version.
     const epoch = peer === side.state.primary ? image.record.epoch : 0
-    const state = await this.#storedState()
+    const state = await readImageState(image)
     await side.locked(() => side.createMetadata({ ...state, epoch }, note))
-    await rm(this.#metadataFile, { force: true })
+    await rm(metadataFileOf(image), { force: true })
     log.info('the image has left DRBD', { ...state })
-  }
-
-  /** The device must be down. */
-  async #storedState(): Promise<ImageState> {
-    const header = await Bun.file(this.#metadataFile).slice(0, headerBytes).arrayBuffer()
-    return imageStateOf(this.side.held.image.record, Buffer.from(header))
   }
 
   #write(change: DrbdNote): Promise<void> {

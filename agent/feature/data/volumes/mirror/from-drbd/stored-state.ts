@@ -1,5 +1,6 @@
-/** Translates what releases up to 0.6.0 stored beside the image of a DRBD mirror. Pure. */
-import type { ImageRecord } from '../../image/image.ts'
+/** Translates what releases up to 0.6.0 stored beside the image of a DRBD mirror. */
+import { join } from 'node:path'
+import type { Image, ImageRecord } from '../../image/image.ts'
 
 /** `record.notes.mirror` in those releases. */
 export interface DrbdNote {
@@ -25,11 +26,21 @@ export interface ImageState {
 export const drbdNoteOf = (record: ImageRecord | undefined): DrbdNote => record?.notes?.mirror ?? {}
 
 /** The start of the metadata file is `struct meta_data_on_disk` of Linux's drbd_main.c. */
-export const headerBytes = 64
+const headerBytes = 64
 const [bitmapGenerationOffset, flagsOffset, magicOffset] = [16, 56, 60]
 /** After a clean detach, and after a crash. */
 const magics = [0x8374026b, 0x8374026c]
 const [consistentFlag, upToDateFlag] = [1, 16]
+
+export const metadataFileOf = ({ directory }: Image): string => join(directory, 'mirror-metadata')
+
+/** The device must be down. */
+export async function readImageState(image: Image): Promise<ImageState> {
+  return imageStateOf(
+    image.record,
+    Buffer.from(await Bun.file(metadataFileOf(image)).slice(0, headerBytes).arrayBuffer()),
+  )
+}
 
 export function imageStateOf(record: ImageRecord, header: Buffer): ImageState {
   const { ticket, aloneEpoch } = drbdNoteOf(record)
