@@ -1,12 +1,12 @@
 /** Real mirror processes on disks that are damaged, full or failing. */
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { readFile, stat } from 'node:fs/promises'
+import { readFile, stat, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output } from '../../../test/lab/command.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
 import { createMetadata } from './metadata.ts'
-import { createMirror, overwrite, Server } from './test/servers.ts'
+import { createMirror, link, openVolume, overwrite, Server } from './test/servers.ts'
 
 setDefaultTimeout(120_000)
 
@@ -33,14 +33,26 @@ test('a check repairs a damaged block on each side', async () => {
   for (const server of [a, b]) expect(content.equals(await readFile(server.files('v').image))).toBe(true)
 })
 
+test('a resync zeroes old data, and the image stays fully allocated', async () => {
+  await using a = await Server.create()
+  await using b = await Server.create()
+  await openVolume(a, b, 'v', 8)
+  await overwrite(b.files('v').image, 0, randomBytes(3 << 20))
+  await link(a, b, 'v')
+  await a.untilStatus('v', { link: 'in-sync' })
+  await output(['cmp', a.files('v').image, b.files('v').image])
+  expect((await stat(b.files('v').image)).blocks * 512).toBeGreaterThanOrEqual(8 << 20)
+})
+
 test('a full disk holds a write until there is space, and a failed disk stays stopped across an upgrade', async () => {
   await using cleanup = new AsyncDisposableStack()
   const a = cleanup.use(await Server.create())
   const directory = join(a.directory, 'disk')
   const disk = await SmallDisk.mount(directory, 16)
   cleanup.defer(() => a.kill().then(() => disk.unmount()))
-  const files = { ...a.files('v'), image: join(directory, 'image'), isSparse: true }
-  await output(['truncate', '--size', '8M', files.image])
+  const files = { ...a.files('v'), isSparse: true }
+  await output(['truncate', '--size', '8M', join(directory, 'image'), join(a.directory, 'healthy')])
+  await symlink(join(directory, 'image'), files.image)
   await createMetadata(files, { volumeId: 'v', isConsistent: true, isAlone: true })
   await a.control.request('openPrimary', 'v', { ...files, epoch: 1 })
 
@@ -55,6 +67,8 @@ test('a full disk holds a write until there is space, and a failed disk stays st
   disk.shutDown()
   const held = overwrite(files.device, 0, randomBytes(4096)).catch(() => 'failed')
   await a.untilStatus('v', ({ stopReason }) => stopReason?.code === 'disk-failed')
+  // Like a disk that works again, but has lost writes.
+  await output(['ln', '--symbolic', '--force', 'healthy', files.image])
   await a.upgrade('second')
   expect(a.status('v')).toMatchObject({ isServing: false, stopReason: { code: 'disk-failed' } })
   expect(Bun.peek.status(held)).toBe('pending')

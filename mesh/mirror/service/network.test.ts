@@ -81,7 +81,7 @@ test('only the primary with the key and the address connects, and it learns why 
 
   const greeting = createGreeting({ volume: 'v', key })
   const hugeFrame = Buffer.concat([greeting, Buffer.from([0, 0, 1, 0])])
-  expect(await responseTo(hugeFrame, b.address, b)).toBeEmpty()
+  expect(await responseTo(greeting, b.address, b)).toBeEmpty()
   expect(await responseTo(randomBytes(greetingBytes), a.address, b)).toBeEmpty()
   expect((await responseTo(hugeFrame, a.address, b)).length).toBeLessThanOrEqual(nonceBytes)
 

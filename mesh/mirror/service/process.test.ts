@@ -46,7 +46,6 @@ test('upgrades of both processes under writes, and then the death of the primary
   await b.unmount('v')
   await b.control.request('close', 'v', {})
   await output(['fsck.ext4', '-fn', b.files('v').image])
-  expect((await stat(b.files('v').image)).blocks * 512).toBeGreaterThanOrEqual(32 << 20)
   expect(await readFile('/proc/self/mounts', 'utf8')).not.toContain(b.directory)
 })
 

@@ -9,7 +9,7 @@ interface Version {
 type Allowed = readonly (readonly Version[])[]
 
 const wrongSector = (allowed: Allowed, offset: number, bytes: Uint8Array): number =>
-  bytes.findIndex((byte, index) => allowed[offset + index]?.every(({ value }) => value !== byte))
+  bytes.findIndex((byte, index) => allowed[offset + index]?.every(({ value }) => value !== byte) ?? false)
 
 export class Promises {
   #allowed: Version[][] = []
