@@ -23,6 +23,7 @@ const exceptions: Record<string, string[]> = {
     'agent/network/services/health-checks.ts',
     'agent/worker/runtime/socket-session.ts',
     'api/server/tls/terminator.ts',
+    'mesh/mirror/service/client.ts',
     'mesh/udx/network-events.ts',
   ],
   'pods and Services': [
