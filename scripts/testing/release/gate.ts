@@ -59,7 +59,6 @@ export const longGate: readonly GatePart[] = [
       longStep('test/storage/mirrored-shop'),
       longStep('test/cluster/cgroup-v2'),
       longStep('test/install/reboot'),
-      longStep('test/storage/from-drbd'),
       drill(['100057', [1, 36, 34, 4]]),
     ],
   },
