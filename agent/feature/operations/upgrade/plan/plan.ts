@@ -58,7 +58,8 @@ export function planRollout(input: PlanInput): Plan {
   // An edge node is less trusted, and must not be able to keep a release from the full peers.
   const arePeersLeft = remaining.some(({ isOnline, isEdge }) => isOnline && !isEdge)
   const failed = nodes.find(({ phase, isEdge }) => phase === 'Failed' && !(isEdge && arePeersLeft))
-  if (failed) return plan('Failed', `${failed.name} keeps its previous executable: ${failed.message}`)
+  const outcome = isRollback(upgrade) ? 'was not rolled back' : 'keeps its previous executable'
+  if (failed) return plan('Failed', `${failed.name} ${outcome}: ${failed.message}`)
   if (nodes.every(({ phase }) => phase === 'Manual')) return plan('Failed', summaryOf(nodes, remaining))
 
   if (remaining.some(({ isOnline }) => isOnline) || !nodes.some(({ phase }) => phase === 'Done')) {
