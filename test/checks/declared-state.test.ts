@@ -18,7 +18,7 @@ const filesWith = (pattern: RegExp) => [...new Set(matches(pattern).map(({ file 
 
 /** Names of things other than ConfigMaps and Secrets that a node stores or reads in a fixed namespace. */
 const otherNames =
-  /^skein-(addresses|boards|check|cluster-objects|credential-provider|digest|feature-views|forward-|guard|ingress-|witness|monitoring|page|proxy|responder|rules|sign-in|sites|stack-?|support-|connect-?|command|namespace|session|snapshots|volume-backups)$/
+  /^skein-(addresses|boards|check|cluster-objects|credential-provider|digest|feature-views|forward-|guard|ingress-|witness|mirror|monitoring|page|proxy|responder|rules|sign-in|sites|stack-?|support-|connect-?|command|namespace|session|snapshots|volume-backups)$/
 
 test("each name that begins with skein- is declared in a manifest's state, or listed in otherNames", () => {
   const names = declared.objects.map(({ name }) => name.replace(/NAME$/, ''))

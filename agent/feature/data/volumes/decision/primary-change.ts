@@ -15,6 +15,16 @@ export function withPrimary(state: VolumeState, to: string, epoch: number): Volu
   return withRetiring(next, retiring ?? [])
 }
 
+/** The state in which the primary may write without its standby. `fencings` rises above `usedCount` too. */
+export function withOutdatedMirror(state: VolumeState, usedCount = 0): VolumeState {
+  const { mirror, promotion } = state
+  return {
+    ...state,
+    ...(mirror && { mirror: { ...mirror, state: 'outdated', fencings: Math.max(mirror.fencings, usedCount) + 1 } }),
+    ...(promotion && { promotion: { ...promotion, accepted: true } }),
+  }
+}
+
 /** Sets `retiring` to those of the nodes that have no other role. */
 export function withRetiring(state: VolumeState, nodes: readonly string[]): VolumeState {
   const { retiring: _retiring, ...rest } = state

@@ -1,6 +1,6 @@
 /** How a primary puts the mirror below a plain image. See DESIGN.md. */
 import { trustsPeer } from '../decision/mode.ts'
-import { fence } from '../mirror/decisions.ts'
+import { withOutdatedMirror } from '../decision/primary-change.ts'
 import type { HeldState } from './held-state.ts'
 import { lead } from './primary-steps.ts'
 import { publishReadiness } from './replica-mode.ts'
@@ -69,9 +69,9 @@ export class PrimaryMode {
 
   async #leadAsPossible(): Promise<number | undefined> {
     const { held } = this
-    const seen = held.volume.status
     // A restored cluster may have forgotten that the image is plain.
-    if (!held.layer && trustsPeer(seen)) await held.update((stored) => fence(stored, seen, 0))
+    if (!held.layer && trustsPeer(held.volume.status))
+      await held.update((state) => (state.primary === held.parts.nodeName ? withOutdatedMirror(state) : undefined))
     try {
       return await lead(held)
     } catch (error) {

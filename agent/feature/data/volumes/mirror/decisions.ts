@@ -5,7 +5,7 @@
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
 import type { VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
-import { withPrimary } from '../decision/primary-change.ts'
+import { withOutdatedMirror, withPrimary } from '../decision/primary-change.ts'
 
 /** The agent's own state of a mirror, in the image's record. */
 export interface MirrorNote {
@@ -108,13 +108,7 @@ const isSameTerm = (stored: VolumeState, seen: VolumeState): boolean =>
  * @param usedCount The image's `outdatedCount`, which is ahead after a force or a restore of the cluster.
  */
 export function fence(stored: VolumeState, seen: VolumeState, usedCount: number): VolumeState | undefined {
-  if (!isSameTerm(stored, seen)) return undefined
-  const { mirror, promotion } = stored
-  return {
-    ...stored,
-    ...(mirror && { mirror: { ...mirror, state: 'outdated', fencings: Math.max(mirror.fencings, usedCount) + 1 } }),
-    ...(promotion && { promotion: { ...promotion, accepted: true } }),
-  }
+  return isSameTerm(stored, seen) ? withOutdatedMirror(stored, usedCount) : undefined
 }
 
 /** The count with which the primary continues alone, once the result of `fence` is stored. */

@@ -3,13 +3,18 @@ import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { Signal } from '../../../../../mesh/concurrency/signal.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
-import type { Route, VolumeFiles, VolumeRequests, VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
+import type {
+  CheckStatus,
+  Route,
+  VolumeFiles,
+  VolumeRequests,
+  VolumeStatus,
+} from '../../../../../mesh/mirror/service/control.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { Image, ImageStore } from '../image/image.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import type { MirrorNote } from './decisions.ts'
 import type { MirrorMessage } from './peer-rpc.ts'
-import type { CheckNote } from './weekly-check.ts'
 
 export type DiskCondition = Pick<Header, 'isConsistent' | 'isOutdated' | 'isAlone'> & Partial<Pick<Header, 'epoch'>>
 
@@ -38,6 +43,16 @@ export interface MirrorNode {
   routeTo(node: string): Promise<Route>
   /** The storage network that the mirror with this node must use. */
   networkTo(node: string): string | undefined
+}
+
+export type Findings = Pick<CheckStatus, 'repairedRegions' | 'damagedRegions'>
+
+interface CheckNote {
+  dueAtMs: number
+  /** Of a check that has not ended. */
+  running?: (Findings & { nextRegion: number }) | undefined
+  /** Of the last complete check. */
+  last?: Findings | undefined
 }
 
 export interface StoredNote extends MirrorNote {

@@ -1,22 +1,11 @@
 /** Starts the mirror process's check of both images once a week, and keeps its progress across reboots. */
-import type { CheckStatus } from '../../../../../mesh/mirror/service/control.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
-import type { Side } from './side.ts'
+import type { Findings, Side } from './side.ts'
 
 const everyMs = 7 * 86_400_000
 /** The first check stores the hashes that later tell which side is damaged. */
 const firstAfterMs = 3_600_000
 const saveEveryMs = 600_000
-
-type Findings = Pick<CheckStatus, 'repairedRegions' | 'damagedRegions'>
-
-export interface CheckNote {
-  dueAtMs: number
-  /** Of a check that has not ended. */
-  running?: (Findings & { nextRegion: number }) | undefined
-  /** Of the last complete check. */
-  last?: Findings | undefined
-}
 
 const nothing = { nextRegion: 0, repairedRegions: 0, damagedRegions: 0 }
 

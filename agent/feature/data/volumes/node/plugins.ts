@@ -1,6 +1,6 @@
 import { startCopies } from '../copy/plugin.ts'
 import type { StartPlugin } from '../holder/plugin.ts'
-import { startMirrors } from '../mirror/plugin.ts'
+import { startMirrors } from '../mirror/node/plugin.ts'
 import { startContacts } from '../site/contact.ts'
 import { startSources } from '../source/plugin.ts'
 

@@ -1,5 +1,5 @@
 import type { Hooks } from '../../../../framework/feature.ts'
-import { uninstallAfterPods as removeMirrors } from '../mirror/removal.ts'
+import { uninstallAfterPods as removeMirrors } from '../mirror/node/removal.ts'
 import { removeShareRules } from '../sharing/host.ts'
 
 export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (...given) => {

@@ -5,7 +5,7 @@ import type { HolderContext } from '../holder/plugin.ts'
 import type { ImageRecord } from '../image/image.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import { makePlain } from '../image/set-aside.ts'
-import { isCompleteMirror } from '../mirror/orphan.ts'
+import { isCompleteMirror } from '../mirror/node/orphan.ts'
 import { temporaryPrefix } from './fill/temporary-snapshot.ts'
 
 export interface OrphanData {

@@ -11,7 +11,6 @@ import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { SocketSession } from '../../../../../mesh/tunnel/socket-session.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall, type Peers } from '../../../../framework/peer-rpc.ts'
-import { mirrorPort } from '../mirror/route.ts'
 import { ownAddressIn } from './address.ts'
 
 export const storagePort = 28999
@@ -84,7 +83,7 @@ export class StorageNetwork {
     } catch (error) {
       session.close()
       throw new Error(
-        `the storage network does not reach ${node} at ${remote} (${(error as Error).message}); check its cables, and allow TCP ports ${storagePort} and ${mirrorPort}`,
+        `the storage network does not reach ${node} at ${remote} (${(error as Error).message}); check its cables, and allow TCP port ${storagePort}`,
       )
     }
   }

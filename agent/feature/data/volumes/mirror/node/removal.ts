@@ -1,15 +1,14 @@
-import { existsSync, readdirSync, realpathSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { existsSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { detachDevice } from '../../../../../mesh/mirror/service/device.ts'
-import { tryProgram } from '../../../../../mesh/program/program.ts'
-import type { Hooks } from '../../../../framework/feature.ts'
-import { signal } from '../../../../payload/processes.ts'
-import { mountsBelow } from '../../../../worker/host/mount.ts'
-import { releaseImages } from '../image/loop.ts'
-import { removeDevices } from './from-drbd/device.ts'
+import { detachDevice } from '../../../../../../mesh/mirror/service/device.ts'
+import { tryProgram } from '../../../../../../mesh/program/program.ts'
+import type { Hooks } from '../../../../../framework/feature.ts'
+import { signal } from '../../../../../payload/processes.ts'
+import { mountsBelow } from '../../../../../worker/host/mount.ts'
+import { releaseImages } from '../../image/loop.ts'
+import { removeDevices } from '../from-drbd/device.ts'
+import { deviceFileIn } from '../side.ts'
 import { mirrorProcessesOf, processDirectoryOf } from './process.ts'
-import { deviceFileIn } from './side.ts'
 
 /** An unmount would wait for ever if the standby has gone, because no agent lets the primary continue alone. */
 const flushMs = 10_000
@@ -26,5 +25,7 @@ export const uninstallAfterPods: Hooks['uninstallAfterPods'] = async (directory,
   signal(mirrorProcessesOf(processDirectory), 'SIGKILL')
   for (const folder of mirrored) await detachDevice(deviceFileIn(folder))
   await releaseImages(directory.volumeImages)
-  await rm(processDirectory, { recursive: true, force: true })
+  if (!existsSync(processDirectory)) return
+  for (const name of readdirSync(processDirectory)) rmSync(join(processDirectory, name), { force: true })
+  rmdirSync(processDirectory)
 }

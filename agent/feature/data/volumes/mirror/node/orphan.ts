@@ -1,7 +1,7 @@
-import { readHeader } from '../../../../../mesh/mirror/service/metadata.ts'
-import type { Image } from '../image/image.ts'
-import { drbdNoteOf, readImageState } from './from-drbd/stored-state.ts'
-import { filesIn } from './side.ts'
+import { readHeader } from '../../../../../../mesh/mirror/service/metadata.ts'
+import type { Image } from '../../image/image.ts'
+import { drbdNoteOf, readImageState } from '../from-drbd/stored-state.ts'
+import { filesIn } from '../side.ts'
 
 /** Whether the closed image of a former mirror is a version of its volume, and not half a resync. */
 export async function isCompleteMirror(image: Image): Promise<boolean> {

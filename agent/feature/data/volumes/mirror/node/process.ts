@@ -1,18 +1,18 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { within } from '../../../../../mesh/clock/deadline.ts'
-import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
-import type { Logger } from '../../../../../mesh/logger/logger.ts'
-import { connectMirror } from '../../../../../mesh/mirror/service/client.ts'
-import type { MirrorControl, VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
-import { startProgram } from '../../../../../mesh/program/program.ts'
-import { isCompiled } from '../../../../../mesh/thread/thread.ts'
-import type { DataDirectory } from '../../../../framework/data-directory.ts'
-import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
-import { processesNamed, signal } from '../../../../payload/processes.ts'
-import { stateDirectoryOf } from '../../../../worker/runtime/state-directory.ts'
-import { succeeds } from '../image/program.ts'
-import { loadFuse } from './host.ts'
+import { within } from '../../../../../../mesh/clock/deadline.ts'
+import { KeyedMutex } from '../../../../../../mesh/concurrency/keyed-mutex.ts'
+import type { Logger } from '../../../../../../mesh/logger/logger.ts'
+import { connectMirror } from '../../../../../../mesh/mirror/service/client.ts'
+import type { MirrorControl, VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
+import { startProgram } from '../../../../../../mesh/program/program.ts'
+import { isCompiled } from '../../../../../../mesh/thread/thread.ts'
+import type { DataDirectory } from '../../../../../framework/data-directory.ts'
+import { Reconciler, type Requeue } from '../../../../../framework/reconciler.ts'
+import { processesNamed, signal } from '../../../../../payload/processes.ts'
+import { stateDirectoryOf } from '../../../../../worker/runtime/state-directory.ts'
+import { succeeds } from '../../image/program.ts'
+import { loadFuse } from '../host.ts'
 
 const processName = 'skein-mirror'
 const dialEveryMs = 50
@@ -122,7 +122,7 @@ export class MirrorProcess {
 
   /** The installed file may have been replaced by another release, so this names the agent's own executable. */
   #command(): { executable: string; argv: string[] } {
-    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../main.ts')]
+    const script = isCompiled ? [] : [join(import.meta.dir, '../../../../../main.ts')]
     return {
       executable: `/proc/${process.pid}/exe`,
       argv: [processName, ...script, socketIn(this.directory), this.#build],
