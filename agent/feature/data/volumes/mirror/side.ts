@@ -49,8 +49,8 @@ export type Findings = Pick<CheckStatus, 'repairedRegions' | 'damagedRegions'>
 
 interface CheckNote {
   dueAtMs: number
-  /** Of a check that has not ended. */
-  running?: (Findings & { nextRegion: number }) | undefined
+  /** Of a check that has not ended. `earlier` had been found before the mirror process last started or resumed it. */
+  running?: (Findings & { nextRegion: number; earlier: Findings }) | undefined
   /** Of the last complete check. */
   last?: Findings | undefined
 }

@@ -7,10 +7,10 @@ const everyMs = 7 * 86_400_000
 const firstAfterMs = 3_600_000
 const saveEveryMs = 600_000
 
-const nothing = { nextRegion: 0, repairedRegions: 0, damagedRegions: 0 }
+const nothing: Findings = { repairedRegions: 0, damagedRegions: 0 }
 
 export class WeeklyCheck {
-  /** What had been found before this agent last started or resumed the check. */
+  /** As in the note. Undefined until this agent has asked for the check. */
   #earlier: Findings | undefined
   #nextSaveMs = 0
 
@@ -28,10 +28,12 @@ export class WeeklyCheck {
     if (!note.running && note.dueAtMs > Date.now()) return note.dueAtMs - Date.now()
 
     if (!this.#earlier || !status.check) {
-      const running = note.running ?? nothing
-      await side.write({ check: { ...note, running } })
-      await side.request('check', { fromRegion: running.nextRegion })
-      this.#earlier = running
+      const { nextRegion, earlier: saved, ...found } = note.running ?? { ...nothing, nextRegion: 0, earlier: nothing }
+      // A check that has outlived the previous agent still reports what that agent has saved.
+      const earlier = status.check && status.check.nextRegion < status.check.regions ? saved : found
+      await side.write({ check: { ...note, running: { ...found, nextRegion, earlier } } })
+      await side.request('check', { fromRegion: nextRegion })
+      this.#earlier = earlier
       return 0
     }
     const { nextRegion, regions } = status.check
@@ -42,7 +44,7 @@ export class WeeklyCheck {
     if (nextRegion >= regions) return this.#finish(found)
     if (performance.now() >= this.#nextSaveMs) {
       this.#nextSaveMs = performance.now() + saveEveryMs
-      await side.write({ check: { ...note, running: { ...found, nextRegion } } })
+      await side.write({ check: { ...note, running: { ...found, nextRegion, earlier: this.#earlier } } })
     }
     return saveEveryMs
   }
