@@ -129,7 +129,9 @@ export class MirrorLayer implements BlockLayer {
     if (!side.header) return
     if (held.role === 'mirror') {
       await side.until(() => side.status?.link === 'in-sync' || side.state.mirror?.state !== 'current', leavingMs)
-      await side.locked(async () => side.status?.role === 'standby' && this.isConnected && side.request('leave', {}))
+      // After a flushed handover, nothing is written any more, and the mark would keep this node from taking over.
+      const isAwaited = (): boolean => held.role === 'mirror' && this.isConnected && !side.state.handover?.flushed
+      await side.locked(async () => side.status?.role === 'standby' && isAwaited() && side.request('leave', {}))
     } else if (side.status?.isServing === false) await this.abort()
     this.#isShutDown = true
     await held.exclusively(async () => {
