@@ -24,18 +24,19 @@ export class Controller {
     const nodes = this.#nodes()
     if (isHealed || this.wanted === state.primary) this.wanted = undefined
     const demand = { wanted: this.wanted, isUsed: this.wanted === undefined, isIdle: false }
+    if (!nodes.has(state.primary)) return
     const isFailing = nodes.get(state.primary)!.health !== 'ready' && random.chance(0.7)
     const next = isFailing
       ? yield* this.#promote(state, nodes)
-      : (decide.nextMove(state, spec, nodes, demand) ??
-        decide.place(state, spec, nodes, { freeSlot: 0, peer: this.wanted }))
+      : (decide.nextMove(state, spec, nodes, demand) ?? decide.place(state, spec, nodes, { peer: this.wanted }))
     if (next && !Bun.deepEquals(next, state)) world.propose('controller', revision, next)
   }
 
   #nodes(): Nodes {
-    const { servers, random, isHealed, nowMs } = this.world
-    const facts = servers.map(({ name, hasAgent, hasQuorum, readySinceMs }): NodeFacts => {
-      const isReady = isHealed || random.chance(hasAgent && hasQuorum ? 0.99 : 0.3)
+    const { servers, random, isHealed, nowMs, late, isLateRemoved } = this.world
+    const members = servers.filter((server) => server !== late || !isLateRemoved)
+    const facts = members.map(({ name, hasAgent, hasQuorum, readySinceMs }): NodeFacts => {
+      const isReady = isHealed ? name !== late?.name : random.chance(hasAgent && hasQuorum ? 0.99 : 0.3)
       const health = isReady ? 'ready' : random.pick(['away', 'dead', 'out-of-service'] as const)
       // A node may have been cut off for a while before the verdict.
       const awayMs = random.chance(0.05) ? replaceAfterMs({ health: 'away' }) : random.pick([30_000, 45_000, 90_000])

@@ -86,8 +86,9 @@ export abstract class HolderModel<Image extends DiskState> {
     const { decide } = this.world
     const before = this.stateOf(server)
     const { epoch } = before
+    const isMounted = yield* this.mount(server, image)
     if (this.world.spec.mode === 'copied' || !decide.isSealed(before, image)) {
-      if (!(yield* this.mount(server, image))) return
+      if (!isMounted) return
       if (image.primaryEpoch !== epoch)
         Object.assign(image, { epoch: Math.max(epoch, image.epoch), primaryEpoch: epoch, sealedAt: undefined })
       this.served.set(server, epoch)

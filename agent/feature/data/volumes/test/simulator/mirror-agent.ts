@@ -1,13 +1,18 @@
-/** The order of steps in mirror/primary.ts and mirror/secondary.ts, without their I/O. A crash discards this object. */
+/** The order of steps in mirror/primary.ts, pairing.ts and standby.ts, without their I/O. A crash discards this object. */
 import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
+import { MirrorError } from '../../../../../../mesh/mirror/error.ts'
+import type { Outdating } from '../../../../../../mesh/mirror/primary.ts'
+import type { VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
 import type { DiskState } from '../../holder/decisions.ts'
-import { isConnected, type MirrorNote, type PrimaryStep } from '../../mirror/decisions.ts'
-import type { Drbd } from './drbd.ts'
-import type { Server, Task, World } from './world.ts'
+import type { MirrorNote, OfferedImage, PrimaryStep } from '../../mirror/decisions.ts'
+import type { MirrorModel } from './mirror-model.ts'
+import { type Server, type Task, Violation, type World } from './world.ts'
 
 export interface MirrorImage extends DiskState {
-  device: Drbd
+  mirror: MirrorModel
   note: MirrorNote
+  /** A request that the process has received, and carries out even if the agent has died since. */
+  pending?: (Outdating & { isSlow?: boolean }) | undefined
 }
 
 export interface Surroundings {
@@ -16,13 +21,29 @@ export interface Surroundings {
   state(): VolumeState
   image(): MirrorImage | undefined
   agentOf(server: Server): MirrorAgent
-  newDevice(): Drbd
-  isPeerReachable(): boolean
+  /** Keeps the image as a diverged version. */
+  setAside(): void
+}
+
+const patienceMs = 3000
+const offerAgainMs = 20_000
+const route = { local: '192.0.2.1', remote: '192.0.2.2', port: 29000 }
+
+/** Returns false if the mirror process refuses the request. */
+export function request(work: () => void): boolean {
+  try {
+    work()
+    return true
+  } catch (error) {
+    if (error instanceof MirrorError) return false
+    throw error
+  }
 }
 
 export class MirrorAgent {
-  isConfirmed = false
   isLocked = false
+  #heldSinceMs: number | undefined
+  #nextOfferMs = 0
 
   constructor(private readonly around: Surroundings) {}
 
@@ -33,137 +54,112 @@ export class MirrorAgent {
     this.isLocked = false
   }
 
-  /** Only the holder promotes. */
-  *advance(caller: 'holder' | 'event'): Task {
-    if (['wait', 'offer', 'confirm'].includes(this.#step())) return
-    yield* this.locked(() => this.#takeStep(caller))
+  /** Opens the image as the primary, or passes the volume on. */
+  *open({ mirror, note }: MirrorImage): Task {
+    const { world, server, state } = this.around
+    const seen = state()
+    mirror.close()
+    yield
+    if (!world.decide.isFit(seen, mirror.header!, note)) yield* this.#store('decline', seen)
+    else if (request(() => mirror.openPrimary(seen.epoch, world.decide.isForced(seen, note))))
+      world.note(server.name, 'opened', `in epoch ${seen.epoch}`)
+  }
+
+  *advance(): Task {
+    const { server, state, image } = this.around
+    const { mirror, note } = image() ?? {}
+    if (this.#step() !== 'wait') return yield* this.locked(() => this.#takeStep())
+    const isFormerPeer = mirror?.key !== undefined && note!.peer !== state().primary
+    if (isFormerPeer && mirror.role === 'standby' && state().mirror?.peer === server.name) mirror.disconnect()
   }
 
   *pair(): Task {
-    const step = this.#pairingStep()
-    const name = this.around.state().mirror?.peer
-    if (!step || !name || !this.#call(name)) return
-    const isDue = () => this.#pairingStep() === step && this.around.state().mirror?.peer === name
-    if (step === 'confirm') return yield* this.#confirm(name, isDue)
+    const { world, server, state, image, agentOf } = this.around
+    const [status, name] = [this.#status(), state().mirror?.peer]
+    if (!status || !name || !world.decide.mayOffer(state(), status)) return
+    const [peer, own] = [world.server(name), image()!]
+    // A standby without a key asks for an offer.
+    if (status.route && world.nowMs < this.#nextOfferMs && agentOf(peer).around.image()?.mirror.key) return
+    const { epoch, imageId } = status.header
+    const key = `${server.name}${world.nowMs}`
+    const offer = { epoch, imageId, isForced: own.note.forced?.epoch === epoch }
     yield
-    yield* this.locked(() => this.#offer(name, isDue))
-    for (let waits = 0; waits < 4; waits++) yield
+    if (!world.canCall(server, peer) || !agentOf(peer).#answer(server.name, offer, key)) return
+    yield
+    while (this.isLocked) yield
+    if (own.mirror.role !== 'primary' || state().mirror?.peer !== name) return
+    own.note.peer = name
+    request(() => own.mirror.pair('primary', { ...route, key }))
+    this.#nextOfferMs = world.nowMs + offerAgainMs
   }
 
-  get #image(): MirrorImage {
-    return this.around.image()!
-  }
-
-  #isSealed(): boolean {
-    return this.around.world.decide.isSealed(this.around.state(), this.#image)
+  /** Of an image that is open as the primary, which this node believes to be. */
+  #status(): VolumeStatus | undefined {
+    const { server, state, image } = this.around
+    const mirror = image()?.mirror
+    return mirror?.role === 'primary' && state().primary === server.name ? mirror.status : undefined
   }
 
   #step(): PrimaryStep {
-    const { world, server } = this.around
-    const [state, image] = [this.around.state(), this.around.image()]
-    if (!image || state.primary !== server.name) return 'wait'
-    return world.decide[this.#isSealed() ? 'sealedStep' : 'primaryStep'](state, image.device, image.note)
+    const { world, state, image } = this.around
+    const status = this.#status()
+    if (!status) return 'wait'
+    this.#heldSinceMs = status.isServing ? undefined : (this.#heldSinceMs ?? world.nowMs)
+    return world.decide.primaryStep(state(), status, image()!.note, world.nowMs - this.#heldSinceMs! >= patienceMs)
   }
 
-  #pairingStep(): 'confirm' | 'offer' | undefined {
-    const step = this.#step()
-    if (step === 'wait' || step === 'decline' || step === 'disconnect') return undefined
-    if (step === 'confirm') return 'confirm'
-    if (this.#isSealed()) return undefined
-    return this.around.world.decide.mayOffer(this.around.state(), this.#image.device) ? 'offer' : undefined
-  }
-
-  #call(name: string): MirrorAgent | undefined {
-    const { world, server, agentOf } = this.around
-    const agent = agentOf(world.server(name))
-    return world.canCall(server, world.server(name)) && agent.around.image() && !agent.isLocked ? agent : undefined
-  }
-
-  *#takeStep(caller: 'holder' | 'event'): Task {
-    const { world, server, isPeerReachable } = this.around
-    const [step, seen] = [this.#step(), this.around.state()]
+  *#takeStep(): Task {
+    const { world, server, state, image } = this.around
+    const [step, seen] = [this.#step(), state()]
     if (step === 'wait') return
-    const { device, note } = this.#image
-    const wasConnected = isConnected(device)
+    const own = image()!
+    const { mirror, note } = own
+    const { isAlone, outdatedCount } = mirror.header!
     yield
-    if (step === 'disconnect') device.loseConnection('down')
-    if (step === 'decline') yield* this.#store('decline', seen)
-    if (step === 'fence' && (yield* this.#store('fence', seen))) note.aloneEpoch = seen.epoch
-    if (step === 'resume' && device.isFrozen) {
-      device.resume()
-      world.note(server.name, 'resume')
+    if (step === 'disconnect') mirror.disconnect()
+    else if (step === 'advance-epoch') request(() => mirror.role && mirror.openPrimary(seen.epoch))
+    else if (step === 'force') request(() => mirror.continueAlone(note.forced!))
+    else if (step === 'confirm') yield* this.#store('markCurrent', seen)
+    else if (step === 'give-up') {
+      if (!isAlone) yield* this.#store('decline', seen)
+      server.hasPod = false
+      mirror.close()
+    } else {
+      if (seen.handover?.flushed && seen.mirror?.state === 'current')
+        throw new Violation('blocked handover', `${server.name} outdates a successor that has every write`)
+      const fenced = yield* this.#store('fence', seen, outdatedCount)
+      if (fenced) own.pending = { epoch: seen.epoch, count: world.decide.countAfter(fenced, outdatedCount) }
+      while (own.pending) yield
     }
-    if (step !== 'promote' || caller !== 'holder') return
-    if (!wasConnected) device.loseConnection('down')
-    if (wasConnected !== isConnected(device) || !device.promote(isPeerReachable())) return
-    world.note(server.name, 'promote', `in epoch ${seen.epoch}, ${device.link}`)
-    note.ticket = undefined
-    this.isConfirmed = false
   }
 
-  *#store(change: 'fence' | 'decline' | 'markCurrent', seen: VolumeState): Task<boolean> {
-    const { world, server } = this.around
-    const outcome = yield* world.update(server, (stored) => world.decide[change](stored, seen))
-    if (outcome === 'stored') world.note(server.name, change)
-    return outcome === 'stored'
+  *#store(
+    change: 'fence' | 'decline' | 'markCurrent',
+    seen: VolumeState,
+    usedCount = 0,
+  ): Task<VolumeState | undefined> {
+    const { world, server, image } = this.around
+    let next: VolumeState | undefined
+    const outcome = yield* world.update(server, (stored) => {
+      next = world.decide[change](world.decide.withDiskEpoch(stored, server.name, image()) ?? stored, seen, usedCount)
+      return next
+    })
+    if (outcome !== 'stored') return undefined
+    world.note(server.name, change)
+    return next
   }
 
-  *#offer(name: string, isDue: () => boolean): Task {
-    if (!isDue()) return
-    const { world, server } = this.around
-    const { device, note } = this.#image
-    const { epoch } = this.around.state()
-    const secret = `${server.name}${world.nowMs}`
-    this.isConfirmed = false
-    device.loseConnection('down')
-    yield
-    const peer = this.#call(name)
-    if (peer === undefined || !peer.#answerOffer(server.name, epoch, device, secret)) return
-    yield
-    if (device.isFrozen && note.peer === name) device.resume()
-    note.peer = name
-    yield
-    device.listen(secret)
-  }
-
-  #answerOffer(from: string, epoch: number, { generations }: Drbd, secret: string): boolean {
-    const { world, server, state, newDevice } = this.around
-    const image = this.#image
-    const { device } = image
-    if (!world.decide.acceptsOffer(state(), { name: server.name, diskEpoch: image.epoch, device }, { from, epoch }))
+  #answer(from: string, offer: OfferedImage, key: string): boolean {
+    const { world, server, state, image, setAside } = this.around
+    const own = image()
+    if (this.isLocked || own?.mirror.role !== 'standby' || own.mirror.stopReason) return false
+    if (!world.decide.acceptsOffer(state(), server.name, from, offer)) return false
+    if (world.decide.hasDiverged(state(), own.mirror.header!, offer)) {
+      setAside()
       return false
-    device.loseConnection('down')
-    if (world.decide.hasDiverged(device, device.generations, generations)) world.note(server.name, 'divergence')
-    if (![generations.current, ...generations.earlier].includes(device.generations.current)) image.device = newDevice()
-    image.note = { ticket: secret, peer: from }
-    image.device.listen(secret)
-    world.note(server.name, 'offer accepted', `from ${from} in epoch ${epoch}`)
-    return true
-  }
-
-  *#confirm(name: string, isDue: () => boolean): Task {
-    if (!this.isConfirmed) {
-      const { ticket } = this.#call(name)!.#image.note
-      yield
-      if (!isDue()) return
-      yield
-      const note = this.#call(name)?.around.image()?.note
-      if (!note) return
-      if (ticket && note.ticket === ticket && note.peer === this.around.server.name) {
-        note.ticket = undefined
-        this.around.world.note(name, 'ticket returned')
-      }
-      this.isConfirmed = true
     }
-    yield* this.locked(() => this.#markCurrent(isDue))
-  }
-
-  *#markCurrent(isDue: () => boolean): Task {
-    if (!isDue()) return
-    const seen = this.around.state()
-    this.#image.note.aloneEpoch = undefined
-    if (seen.mirror?.state !== 'outdated') return
-    yield
-    yield* this.#store('markCurrent', seen)
+    own.note = { peer: from }
+    own.mirror.pair('standby', { ...route, key })
+    return true
   }
 }

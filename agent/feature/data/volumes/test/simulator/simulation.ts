@@ -6,6 +6,7 @@ import { Controller } from './controller.ts'
 import { CopiedModel } from './copied.ts'
 import { type Decisions, decisions } from './decisions.ts'
 import { DisasterModel, MildDisasterModel } from './disasters.ts'
+import { ForcedModel } from './forced.ts'
 import { MirroredModel } from './mirrored.ts'
 import { type Model, type Server, type Task, Violation, World } from './world.ts'
 
@@ -18,11 +19,17 @@ export interface Outcome extends Pick<World, 'counts' | 'trace'> {
   violation?: Violation
 }
 
-const models = { copied: CopiedModel, mirrored: MirroredModel, disasters: DisasterModel, mild: MildDisasterModel }
+const models = {
+  copied: CopiedModel,
+  mirrored: MirroredModel,
+  forced: ForcedModel,
+  disasters: DisasterModel,
+  mild: MildDisasterModel,
+}
 export type Scenario = keyof typeof models
 
 export function simulate(scenario: Scenario, seed: number, broken: Partial<Decisions> = {}): Outcome {
-  const mode = scenario === 'mirrored' ? 'mirrored' : 'copied'
+  const mode = scenario === 'mirrored' || scenario === 'forced' ? 'mirrored' : 'copied'
   const random = new Random(seed)
   const spec: VolumeSpec = {
     mode,
@@ -32,6 +39,7 @@ export function simulate(scenario: Scenario, seed: number, broken: Partial<Decis
       everySeconds: 60,
       copies: mode === 'copied' ? random.integer(1, 2) : 0,
       failover: 'auto',
+      ...(mode === 'copied' && { allowsLoss: true }),
       maxLossSeconds: 30,
     },
   }
@@ -77,6 +85,7 @@ class Simulation {
     private readonly model: Model,
   ) {
     this.#controller = new Controller(world, model)
+    world.restartAgent = (server) => this.#start(server)
     this.#leader = repeated(() => this.#controller.run())
     this.#heal()
   }
@@ -93,10 +102,23 @@ class Simulation {
     }
     world.isHealed = true
     model.heal?.()
+    world.late = model.lateServer?.()
+    if (world.late) {
+      world.isLateRemoved = world.random.chance(0.5)
+      world.note(world.late.name, world.isLateRemoved ? 'node removed' : 'stays off')
+      this.#powerOff(world.late, world.late.hasAgent && world.random.chance(0.5))
+      this.#converge()
+      world.late = undefined
+    }
+    this.#converge()
+  }
+
+  #converge(): void {
+    const { world, model } = this
     this.#heal()
     for (let round = 0, settled = 0; settled < settledRounds; round++) {
       this.#round()
-      const obstacle = world.stored.handover ? 'a handover is pending' : model.unsettled()
+      const obstacle = world.stored.handover && !world.late ? 'a handover is pending' : model.unsettled()
       settled = obstacle ? 0 : settled + 1
       if (obstacle && round > healedRounds) throw new Violation('no convergence', obstacle)
     }
@@ -171,6 +193,7 @@ class Simulation {
     this.world.cuts.clear()
     for (const server of this.world.servers) {
       server.hasQuorum = true
+      if (server === this.world.late) continue
       if (!server.hasAgent || !this.#agents.has(server)) this.#start(server)
     }
   }

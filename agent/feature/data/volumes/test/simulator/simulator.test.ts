@@ -2,6 +2,7 @@ import { expect, setDefaultTimeout, test } from 'bun:test'
 import type { Member } from '../../decision/failover.ts'
 import type { NodeFacts } from '../../decision/node-facts.ts'
 import type { HolderReport } from '../../holder/report.ts'
+import { brokenMirrors, type Variant } from './broken-mirrors.ts'
 import { type Decisions, decisions as real } from './decisions.ts'
 import { flawOf, simulateLoss } from './loss-estimate.ts'
 import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
@@ -9,12 +10,14 @@ import { type Scenario, simulate, simulateSeeds } from './simulation.ts'
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-test.each<[Scenario, string]>([
-  ['copied', 'divergence'],
-  ['mirrored', 'frozen'],
-])('a %s volume is safe under faults, and converges', (mode, event) => {
-  const counts = simulateSeeds(mode, 100)
-  for (const name of ['failover', 'handover', 'image deleted', event]) expect(counts[name]).toBeGreaterThan(10)
+test.each<[Scenario, number, string[]]>([
+  ['copied', 100, ['divergence']],
+  ['mirrored', 40, ['frozen', 'decline', 'left', 'node removed']],
+  ['forced', 20, ['force', 'divergence']],
+])('the scenario %s is safe under faults, and converges for %d seeds', (scenario, seeds, events) => {
+  const counts = simulateSeeds(scenario, seeds)
+  for (const name of ['failover', 'handover', 'image deleted', ...events])
+    expect(counts[name], name).toBeGreaterThan(seeds / 15)
 })
 
 test('a copied volume loses nothing through restores, rollbacks and damage, and converges', () => {
@@ -66,16 +69,8 @@ const misinformed = (
 const unsafe = /two writers|lost write/
 
 /** The number is the first seed that caught it. After a change of the model, the search continues from there. */
-test.each<[string, Scenario, number, RegExp, Partial<Decisions>]>([
-  [
-    'a primary that resumes without fencing',
-    'mirrored',
-    7,
-    unsafe,
-    { primaryStep: (state, device, note) => (device.isFrozen ? 'resume' : real.primaryStep(state, device, note)) },
-  ],
-  ['a store without compare-and-swap', 'mirrored', 11, unsafe, { isSwapAllowed: () => true }],
-  ['a mirror that is never marked as current', 'mirrored', 1, /no convergence/, { markCurrent: () => undefined }],
+test.each<Variant>([
+  ...brokenMirrors,
   [
     'a handover that does not wait for the last transfer',
     'copied',

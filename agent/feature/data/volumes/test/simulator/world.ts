@@ -19,6 +19,7 @@ export class Violation extends Error {
       | 'dropped version'
       | 'old stream'
       | 'overturned'
+      | 'blocked handover'
       | 'maxLoss'
       | 'estimate'
       | 'no convergence',
@@ -51,7 +52,7 @@ export interface Server {
 export interface Model {
   /** Each runs again and again, concurrently with the others. */
   loops(server: Server): (() => Task)[]
-  /** What pods and the kernel do. */
+  /** What pods, the kernel and the mirror process do. */
   tick(server: Server): void
   powerOff(server: Server, isGraceful: boolean): void
   report(server: Server): HolderReport | undefined
@@ -60,6 +61,8 @@ export interface Model {
   /** One more kind of fault, and the end of its effects. */
   disaster?(server: Server, powerOff: (server: Server) => void): void
   heal?(): void
+  /** A server that is off when the other faults end. The volume must first converge without it. */
+  lateServer?(): Server | undefined
   /** Throws Violation. */
   check(): void
   /** Why the volume is not yet writable with complete copies. */
@@ -83,7 +86,12 @@ export class World {
   /** The results of promotions that announced a loss. */
   readonly lossyStates = new Set<VolumeState>()
   isHealed = false
+  /** See `Model.lateServer`. */
+  late: Server | undefined
+  /** Its Node has been removed meanwhile. */
+  isLateRemoved = false
   nowMs = 0
+  restartAgent = (_server: Server): void => {}
   acknowledged: Writes = 0n
   #proposals: Proposal[] = []
   readonly #writeTimesMs: number[] = []
