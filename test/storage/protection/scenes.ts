@@ -109,6 +109,8 @@ export const scenes: Record<keyof typeof situations, RealScene | string> = {
   'yield-network': needsOwnCluster,
   'yield-runtime': 'Only simulated: the lab has no fault that keeps containerd from starting again.',
   'yield-not-running-pod': { act: (till, { primary }) => till.inject(hangContainerd(primary)) },
+  'mirror-killed': "The drill's step kill-mirror plays it.",
+  'mirror-port-closed': "The drill's step standby-away plays it.",
   'standby-dies': { act: (till, { standby }) => till.cutPower(standby) },
   'standby-and-arbiter': {
     async act(till, { standby }) {

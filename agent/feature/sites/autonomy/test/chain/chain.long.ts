@@ -3,10 +3,10 @@ import { expect, test } from 'bun:test'
 const seeds = Number(process.env.SEEDS ?? 1000)
 
 test.each([
-  ['every scene has its result', Math.ceil(seeds / 500), '{*/*,mode-*}'],
+  ['every scene has its result', Math.ceil(seeds / 500), '{*/*,mirror-*}'],
   ['random faults keep the invariants', seeds, 'random'],
   [
-    'they do so with ARP, during the switch to grants, with a stand-in for the witness, and in large sites',
+    'they do so with ARP, during the switch to grants, with a stand-in for the witness, in large sites, and in the mirror process',
     Math.ceil(seeds / 50),
     'random-*',
   ],

@@ -7,16 +7,19 @@ import { randomHistory, randomStandIn } from './random-history.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
-import { modeChanges } from './scenes/mode-changes.ts'
+import { mirrorFaults } from './scenes/mirror-faults.ts'
+import { mirrorLife } from './scenes/mirror-life.ts'
 import { stopRaces } from './scenes/planned-stops.ts'
 import { simulate } from './simulation.ts'
 
 // Bounded by steps, so a busy machine cannot fail these tests.
 setDefaultTimeout(0)
 
-const rare = new Set(
-  Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads, ...modeChanges }),
-).difference(
+const ofMirrors = Object.keys({ ...mirrorFaults, ...mirrorLife }).map((name) => `mirror-${name}`)
+const rare = new Set([
+  ...Object.keys({ ...arpScenes, ...stopRaces, ...grantScenes, ...fencedWorkloads }),
+  ...ofMirrors,
+]).difference(
   new Set([
     'switching-pulled-cable',
     'switching-agent-fails',
@@ -26,9 +29,11 @@ const rare = new Set(
     'half-switched',
     'late-grant',
     'no-volumes',
-    'mode-drbd-arrives',
-    'mode-both-lose-drbd',
-    'mode-class-mirrored',
+    'mirror-from-copy',
+    'mirror-primary-disk-error',
+    'mirror-leave-without-quorum',
+    'mirror-split-brain',
+    'mirror-primary-rolled-back',
   ]),
 )
 rare.add('large-pulled-cable').add('large-two-voters-die')
@@ -42,10 +47,6 @@ const chosen = [...Map.groupBy(quick, (name) => name.split('/')[0]).values()].ma
 
 test.each(chosen)('%s has its result with seed %d', async (name, seed) => {
   expect((await simulate(seed, scenes.get(name)!)).failure).toBeUndefined()
-})
-
-test('a mirror whose port becomes blocked turns into a copy that can take over', async () => {
-  expect((await simulate(0, scenes.get('mode-port-blocked')!)).failure).toBeUndefined()
 })
 
 test('a fault while the cluster stands in for the witness keeps the invariants', async () => {

@@ -67,19 +67,18 @@ export class Client {
   }
 
   #writeOn(server: Server, startedMs: number): void {
-    const [image] = server.images.list()
+    const image = server.images.own
     if (!image?.isMounted || server.faults.isDiskDown) return
     this.#next <<= 1n
     if (!image.record.isLayered) {
       image.data! |= this.#next
       return void this.#acknowledge(server, startedMs, this.#next, image.data!)
     }
-    const { kernel, state, isPeerReachable } = image.device
-    if (!kernel.isPrimary || state !== 'attached') return
-    kernel.inFlight ||= this.#next
-    kernel.data |= kernel.inFlight
-    const completed = kernel.complete(isPeerReachable)
-    if (completed) this.#acknowledge(server, startedMs, completed, kernel.data)
+    const { mirror } = image
+    if (image.isBroken) return
+    mirror.inFlight ||= this.#next
+    const write = mirror.inFlight
+    if (mirror.flush(server.mirror.isPeerReachable)) this.#acknowledge(server, startedMs, write, mirror.data)
   }
 
   #acknowledge(server: Server, startedMs: number, write: Writes, data: Writes): void {

@@ -1,12 +1,13 @@
 import type { VolumeMode } from '../../../../../../api/object/volume-kind.ts'
-import { randomHistory, randomStandIn, randomSwitch } from './random-history.ts'
+import { randomHistory, randomMirror, randomStandIn, randomSwitch } from './random-history.ts'
 import { historyOf, resultsOf, type Scene } from './scene.ts'
 import { arpScenes } from './scenes/arp-scenes.ts'
 import { externalVolumeScenes } from './scenes/external-volumes.ts'
 import { fencedWorkloads } from './scenes/fenced-workloads.ts'
 import { grantScenes } from './scenes/grant-scenes.ts'
 import { largeSiteScenes, randomLargeSite } from './scenes/large-site.ts'
-import { modeChanges } from './scenes/mode-changes.ts'
+import { mirrorFaults } from './scenes/mirror-faults.ts'
+import { mirrorLife } from './scenes/mirror-life.ts'
 import { stopRaces } from './scenes/planned-stops.ts'
 import { races } from './scenes/races.ts'
 import { situations } from './scenes/situations.ts'
@@ -31,7 +32,7 @@ export const scenes = new Map(
   ),
 )
 
-for (const [name, history] of Object.entries(modeChanges)) scenes.set(name, history)
+for (const [name, history] of Object.entries({ ...mirrorFaults, ...mirrorLife })) scenes.set(`mirror-${name}`, history)
 
 export const histories = new Map<string, History>([
   ...scenes,
@@ -39,5 +40,6 @@ export const histories = new Map<string, History>([
   ['random-switching', { ...randomHistory, lease: 'arp' }],
   ['random-switch', randomSwitch],
   ['random-stand-in', randomStandIn],
+  ['random-mirror', randomMirror],
   ['random-large', randomLargeSite],
 ])

@@ -12,6 +12,7 @@ import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
 import type { ReplicatedUsers } from '../../../../../worker/replicated-users.ts'
 import { lingerMs } from '../../../../../worker/shutdown/graceful-shutdown.ts'
 import type { PodSuspension } from '../../../../../worker/shutdown/pod-suspension.ts'
+import type { VolumeUser } from '../../../../../worker/volume-users.ts'
 import { NodeHolders } from '../../../../data/volumes/holder/node-holders.ts'
 import type { HolderContext } from '../../../../data/volumes/holder/plugin.ts'
 import type { HolderRoutes } from '../../../../data/volumes/holder/routes.ts'
@@ -53,6 +54,9 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
       ],
       isShuttingDown: (): boolean => shutdown.isShuttingDown,
       isKnown: () => true,
+      canMirror: () => server.canMirror,
+      logId: server.logId,
+      suspension: users.shutdown,
       log,
     },
     volume,
@@ -76,9 +80,13 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
   siteLogs.onChange(changed)
   startKeeper({ nodeName, client, volumes, siteLogs, log })
   holderReports.connect({ reports: ({ volume }) => own.reports(volume), purge: async () => {} })
+  const wake = () => {
+    for (const held of own.holders.values()) held.wake()
+  }
+  server.wakeHolders = wake
   podGates.gates.add({
     podsChanged() {
-      if (!users.isUsed('')) for (const held of own.holders.values()) held.wake()
+      if (!users.isUsed('')) wake()
     },
     hold(pod) {
       try {
@@ -98,7 +106,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
 
 /** The shop has one volume. */
 function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<ReplicatedUsers, 'provide' | 'shares'> {
-  const running = () => [...server.containers.values()].filter((pod) => claimNamesOf(pod).includes('data'))
+  const running = () => server.volumeUsers
   const local = () => podGates.worker?.localPods()?.flatMap(({ pod }) => pod ?? []) ?? []
   const suspension = { hold: () => ({ reason: 'NodeShutdown', message: '' }) }
   const shutdown: Partial<PodSuspension> = {
@@ -126,14 +134,15 @@ function usersOn(server: Server, { podGates, siteSwitch }: Needs): Omit<Replicat
     shutdown: shutdown as PodSuspension,
     evictionThresholds: [],
     isUsed: () => running().length > 0,
-    // The product would signal the processes in their cgroups.
-    of: () => [],
+    of: () => running().map((pod) => ({ pod, freezer: '/nonexistent/cgroup/freezer' }) as VolumeUser),
     async kill() {
       for (const pod of running()) {
         server.stopContainer(uidOf(pod))
         server.exited.set(uidOf(pod), pod)
         podGates.worker?.wakeHeld()
       }
+      // A killed process exits only when its I/O has ended.
+      while (server.mirror.isHolding) await Bun.sleep(500)
     },
     retryMounts: () => podGates.worker?.wakeHeld(),
   }

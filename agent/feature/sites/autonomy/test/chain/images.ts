@@ -1,48 +1,70 @@
 /** The model of volume images. Their content is a set of the client's writes. */
+import { imageBytesFor } from '../../../../../../api/object/volume-kind.ts'
 import type { Freshness } from '../../../../data/volumes/copy/lag.ts'
 import type { Version } from '../../../../data/volumes/decision/lineage.ts'
 import type { Image, ImageRecord, NewImage } from '../../../../data/volumes/image/image.ts'
+import { MirrorModel } from '../../../../data/volumes/test/simulator/mirror-model.ts'
 import type { Writes } from '../../../../data/volumes/test/simulator/world.ts'
-import { MirrorDevice } from './mirrors.ts'
+import type { Server } from './server.ts'
 
 export class MemoryImage implements Partial<Image> {
   readonly directory = '/nonexistent'
   readonly dataPath = 'data'
-  readonly device = new MirrorDevice()
+  readonly mirror = new MirrorModel()
   isMounted = false
+  /** The mirror below the mount has been closed, so all I/O fails. */
+  isBroken = false
+  /** The size of the loop device above the mirror. */
+  deviceBytes = 0
   #hasData = false
   newest: { version: Version; writes: Writes; freshness?: Freshness } | undefined
 
   constructor(
     public record: ImageRecord,
-    private readonly disk: MemoryImages,
-  ) {}
+    private readonly server: Server,
+  ) {
+    this.mirror.fileBytes = imageBytesFor(record.sizeBytes)
+  }
 
-  /** The writable subvolume. It is the same with and without DRBD. */
+  /** The writable subvolume. It is the same with and without a mirror. */
   get data(): Writes | undefined {
-    const { data } = this.device.kernel
+    const { data } = this.mirror
     return this.#hasData || data ? data : undefined
   }
 
   set data(writes: Writes | undefined) {
-    const { kernel } = this.device
     this.#hasData = writes !== undefined
-    kernel.untracked |= (writes ?? 0n) & ~kernel.data
-    kernel.data = writes ?? 0n
+    this.mirror.data = writes ?? 0n
+  }
+
+  /** Returns the function that takes the disk back to this moment. Call that while the server is off. */
+  save(): () => void {
+    const [{ record, newest }, { header, data, marked }] = [this, this.mirror]
+    return () => {
+      Object.assign(this, { record, newest })
+      Object.assign(this.mirror, { header, data, marked })
+    }
   }
 
   async note(change: Partial<ImageRecord>): Promise<void> {
     if (change.epoch! < this.record.epoch) throw new Error('the epoch must not decrease')
     const next = (): ImageRecord => ({ ...this.record, ...change, notes: { ...this.record.notes, ...change.notes } })
-    if (!Bun.deepEquals(next(), this.record)) await this.disk.write(() => Object.assign(this, { record: next() }))
+    if (!Bun.deepEquals(next(), this.record))
+      await this.server.images.write(() => Object.assign(this, { record: next() }))
   }
 
-  async mount(): Promise<void> {
+  async mount(device?: string): Promise<void> {
+    const { server } = this
+    if (this.isMounted) return
+    if (this.record.isLayered ? !device : this.mirror.role) server.world.fail('no mount beside a mirror', server.name)
+    if (device && this.mirror.role !== 'primary') throw new Error('EIO: i/o error')
     this.record = { ...this.record, isFormatted: true }
     this.isMounted = true
+    this.isBroken = false
   }
 
   async unmount(): Promise<void> {
+    while (this.server.mirror.isHolding) await Bun.sleep(500)
     this.isMounted = false
   }
 
@@ -50,34 +72,54 @@ export class MemoryImage implements Partial<Image> {
     this.data = snapshot ? this.newest!.writes : 0n
   }
 
+  allocate(sizeBytes: number): Promise<void> {
+    this.mirror.fileBytes = imageBytesFor(sizeBytes)
+    return this.note({ sizeBytes })
+  }
+
+  async shelve(): Promise<void> {
+    if (this.record.isLayered) this.server.world.fail('no image below a mirror is trimmed', this.server.name)
+    await this.note({ isShelved: true })
+    await this.unmount()
+  }
+
   hasData = (): boolean => this.record.isLayered || this.data !== undefined
   fault = () => undefined
-  attach = async () => 'loop'
-  resize = async () => true
+  close = () => this.unmount()
+  reserve = () => this.note({ isShelved: undefined })
+  resize = async (sizeBytes: number) => !this.record.isLayered || this.deviceBytes >= imageBytesFor(sizeBytes)
   snapshots = async () => []
   usage = async () => ({ usedBytes: 0, freeBytes: this.record.sizeBytes })
+  diskUsage = async () => ({ fileBytes: this.mirror.fileBytes, allocatedBytes: this.mirror.fileBytes })
 }
 
 export class MemoryImages extends Map<string, MemoryImage> {
   readonly unreadable = new Map<string, string>()
   readonly #kept = new Map<string, MemoryImage>()
-  divergedCount = 0
-  /** Whether the server's kernel has the module. */
-  hasDrbd = false
-  /** Whether a firewall drops the traffic to the mirrors' ports. */
-  blocksDrbd = false
+  /** The images that were set aside as diverged. */
+  readonly diverged: MemoryImage[] = []
+
+  constructor(private readonly server: Server) {
+    super()
+  }
+
+  /** The image of the shop's only volume. */
+  get own(): MemoryImage | undefined {
+    return this.values().next().value
+  }
+
   /** Asked before and after each write. */
   losesPower = (): boolean => false
   list = (): MemoryImage[] => [...this.values(), ...this.#kept.values()]
-  create = (image: NewImage) => this.write(() => this.set(image.volume, new MemoryImage({ format: 1, ...image }, this)))
-  remove = (volume: string) => this.write(() => this.delete(volume) || this.#kept.delete(volume))
+  create = (image: NewImage) =>
+    this.write(() => this.set(image.volume, new MemoryImage({ format: 1, ...image }, this.server)))
+  remove = (volume: string) => this.write(() => this.#take(volume) ?? this.#kept.delete(volume))
   setAside = (volume: string) =>
     this.write(() => {
-      const image = this.get(volume)!
-      this.delete(volume)
+      const image = this.#take(volume)!
       image.record = { ...image.record, volume: `${volume}.1` }
       if (image.record.keptFor) this.#kept.set(image.record.volume, image)
-      else this.divergedCount++
+      else this.diverged.push(image)
     })
   putBack = (orphan: string, volume: string) =>
     this.write(() => {
@@ -91,5 +133,12 @@ export class MemoryImages extends Map<string, MemoryImage> {
     if (this.losesPower()) await new Promise(() => {})
     change()
     if (this.losesPower()) await new Promise(() => {})
+  }
+
+  #take(volume: string): MemoryImage | undefined {
+    const image = this.get(volume)
+    if (image?.mirror.role) this.server.world.fail('no open image is taken away', this.server.name)
+    this.delete(volume)
+    return image
   }
 }

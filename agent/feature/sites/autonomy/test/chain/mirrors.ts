@@ -1,119 +1,216 @@
-/** Runs the product's mirrors on the volume simulator's model of DRBD. */
+/** Runs the product's mirrors on the volume simulator's model of the mirror process. */
 
+import type { CheckStatus, VolumeRequests, VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
 import type { HolderPlugin } from '../../../../data/volumes/holder/plugin.ts'
-import type { Drbd as Device } from '../../../../data/volumes/mirror/drbd.ts'
-import { mirrorPorts } from '../../../../data/volumes/mirror/endpoints.ts'
 import { MirroredVolume } from '../../../../data/volumes/mirror/mirrored-volume.ts'
 import { mirrorCall } from '../../../../data/volumes/mirror/peer-rpc.ts'
+import { mirrorPort } from '../../../../data/volumes/mirror/route.ts'
 import type { MirrorNode } from '../../../../data/volumes/mirror/side.ts'
-import type { DeviceStatus } from '../../../../data/volumes/mirror/status.ts'
-import { Drbd } from '../../../../data/volumes/test/simulator/drbd.ts'
+import type { MirrorModel } from '../../../../data/volumes/test/simulator/mirror-model.ts'
 import type { MemoryImage } from './images.ts'
+import { after } from './process.ts'
 import type { Server } from './server.ts'
 
-const newDrbd = (): Drbd => new Drbd(() => crypto.randomUUID())
+/** If the primary has been alone. */
 const resyncMs = 4000
+/** A check takes one for each tick. */
+export const regions = 100
 
-/** Stands for `drbdsetup` and /proc/drbd. */
-export class MirrorDevice implements Partial<Device> {
-  readonly sizeBytes = 1
-  readonly imageBytes = 1
-  kernel = newDrbd()
-  state: 'down' | 'attached' | 'failing' = 'down'
-  isPeerReachable = false
-  changed = (): void => {}
+type Request = { [Name in keyof VolumeRequests]: [Name, VolumeRequests[Name]] }[keyof VolumeRequests]
+
+/** A server's mirror process. The shop has one volume. */
+export class MirrorProcess {
+  hasFuse = true
+  /** A firewall drops the traffic to the mirrors' port. */
+  isPortBlocked = false
+  /** As the agent sees it. */
+  status: VolumeStatus | undefined
+  /** The running agent's hooks. */
+  volume: MirroredVolume | undefined
+  check: CheckStatus | undefined
+  /** The region at which each check was started or resumed. */
+  readonly checks: number[] = []
   #timeoutAtMs: number | undefined
-  #resyncedAtMs = 0
-  #announced = ''
+  #resyncedAtMs: number | undefined
 
-  status(): DeviceStatus | undefined {
-    const { state, kernel } = this
-    return state === 'down' ? undefined : { ...kernel, disk: state === 'failing' ? 'failed' : kernel.disk }
+  constructor(private readonly server: Server) {}
+
+  get #image(): MemoryImage | undefined {
+    return this.server.images.own
   }
 
-  async createMetadata(kind: 'origin' | 'empty'): Promise<void> {
-    this.kernel = Object.assign(newDrbd(), { data: this.kernel.data })
-    if (kind === 'origin')
-      Object.assign(this.kernel, { disk: 'consistent', generations: { current: crypto.randomUUID(), earlier: [] } })
+  get model(): MirrorModel | undefined {
+    return this.#image?.mirror
   }
 
-  async attach(): Promise<void> {
-    this.state = 'attached'
+  /** Whether I/O on the mounted volume would wait. */
+  get isHolding(): boolean {
+    return this.#image?.isMounted === true && this.model?.role === 'primary' && !this.#flushes()
   }
 
-  async promote(): Promise<void> {
-    if (!this.kernel.promote(this.isPeerReachable)) throw new Error('DRBD refuses the promotion')
+  get isPeerReachable(): boolean {
+    const peer = this.model?.peer
+    return (
+      peer !== undefined && this.#reachable().some(({ images }) => images.list().some((one) => one.mirror === peer))
+    )
   }
 
-  async disconnect(_endpoints: unknown, how: string): Promise<void> {
-    const { kernel, isPeerReachable } = this
-    if (isPeerReachable && how === 'gracefully') kernel.leaveGracefully()
-    if (isPeerReachable && kernel.peer?.peer === kernel) kernel.peer.loseConnection('waiting')
-    kernel.loseConnection('down')
+  kill(): void {
+    this.server.world.note('mirror process killed', this.server.name)
+    this.stop()
   }
 
-  async failIo(): Promise<void> {
-    this.state = 'failing'
-    this.kernel.isFrozen = false
+  stop(): void {
+    this.#close()
+    this.#publish()
   }
 
-  async down(): Promise<void> {
-    this.state = 'down'
-    this.kernel.peer = undefined
-    this.kernel.demote()
-    this.kernel.loseConnection('down')
+  async request(...[name, parameters]: Request): Promise<void> {
+    await Bun.sleep(1)
+    const { model, server } = this
+    if (!this.hasFuse) throw new Error('this machine lacks the kernel module fuse')
+    if (!model) throw new Error('the image does not exist')
+    try {
+      if (name === 'openPrimary' || name === 'openStandby') await server.faults.access()
+      if (name === 'openPrimary') model.openPrimary(parameters.epoch, parameters.isForced)
+      else if (name === 'openStandby') model.openStandby()
+      else if (name === 'accept') model.pair('standby', parameters)
+      else if (name === 'connect') model.pair('primary', parameters)
+      else if (name === 'disconnect') model.disconnect()
+      else if (name === 'continueAlone') model.continueAlone(parameters)
+      else if (name === 'leave') await this.#leave(model)
+      else if (name === 'grow') await this.#grow(model, parameters.sizeBytes)
+      else if (name === 'check') this.#startCheck(parameters.fromRegion)
+      else {
+        if (model.role === 'primary' && this.#image!.isMounted && server.volumeUsers.length > 0)
+          server.world.fail('no I/O error reaches a pod', server.name)
+        this.#close()
+      }
+    } finally {
+      this.#publish()
+      after(5, () => MirrorProcess.advance([server, ...server.others]))
+    }
   }
 
-  connect = async (_endpoints: unknown, secret: string) => this.kernel.listen(secret)
-  demote = async () => this.kernel.demote()
-  resume = async () => this.kernel.resume()
-  generations = async () => this.kernel.generations
-  isForeign = async () => false
-  reserveMetadata = async () => {}
-  flushImage = async () => {}
+  /** What the processes do without their agents. */
+  static advance(servers: Server[]): void {
+    const open = servers.map(({ mirror }) => mirror).filter(({ model }) => model?.role)
+    for (const process of open) process.#watch()
+    while (open.some((process) => process.#receive()));
+    for (const process of open) process.#publish()
+  }
 
-  /** What the kernel does without the agent. It misses its peer after 3 to 6 s. */
-  advance(reachable: Drbd[], nowMs: number): void {
-    const { kernel } = this
-    const caller = reachable.find(({ link, secret }) => link === 'waiting' && secret === kernel.secret)
-    if (kernel.link !== 'resyncing' || this.#resyncedAtMs === 0) this.#resyncedAtMs = nowMs + resyncMs
-    if (caller && kernel.link === 'waiting') kernel.handshake(caller)
-    this.isPeerReachable = kernel.peer?.peer === kernel && reachable.includes(kernel.peer)
-    const isSilent = kernel.peer && !this.isPeerReachable
-    this.#timeoutAtMs = isSilent ? (this.#timeoutAtMs ?? nowMs + 3000 * (1 + Math.random())) : undefined
-    if (nowMs >= this.#timeoutAtMs!) kernel.loseConnection('waiting')
-    if (this.isPeerReachable && nowMs >= this.#resyncedAtMs) kernel.finishResync()
-    const seen = [kernel.link, kernel.disk, kernel.isPrimary, kernel.isFrozen].join()
-    if (seen !== this.#announced) this.changed()
-    this.#announced = seen
+  tick(): void {
+    const { check, model } = this
+    if (check && check.nextRegion < regions && model?.link === 'in-sync') check.nextRegion++
+  }
+
+  #flushes(): boolean {
+    const { link, isServing } = this.model!
+    return isServing && (link !== 'in-sync' || this.isPeerReachable)
+  }
+
+  #reachable(): Server[] {
+    const { server } = this
+    const isOpen = (other: Server): boolean => server.exchangesPacketsWith(other) && !other.mirror.isPortBlocked
+    return this.isPortBlocked ? [] : server.others.filter(isOpen)
+  }
+
+  /** TCP gives a silent peer up after 3 to 4 s. */
+  #watch(): void {
+    const [model, nowMs] = [this.model!, this.server.world.clock.monotonicMs()]
+    if (this.server.faults.disk === 'failed' && !model.stopReason) model.failDisk()
+    const isSilent = model.peer && !this.isPeerReachable
+    this.#timeoutAtMs = isSilent ? (this.#timeoutAtMs ?? nowMs + 3000 + 1000 * Math.random()) : undefined
+    if (nowMs >= this.#timeoutAtMs!) model.hangUp()
+    if (!model.isComparing) this.#resyncedAtMs = undefined
+    if (model.peer) return
+    for (const { mirror } of this.#reachable()) if (mirror.model) model.dial(mirror.model)
+  }
+
+  #receive(): boolean {
+    const [model, nowMs] = [this.model!, this.server.world.clock.monotonicMs()]
+    if (!this.isPeerReachable) return false
+    const isBusy = model.isComparing && !model.header!.isConsistent && model.peer!.peer === model
+    if (isBusy) this.#resyncedAtMs ??= nowMs + resyncMs
+    if (isBusy && model.key && nowMs < this.#resyncedAtMs!) return false
+    return model.receive()
+  }
+
+  async #leave(model: MirrorModel): Promise<void> {
+    model.leave()
+    MirrorProcess.advance([this.server, ...this.server.others])
+    while (model.peer) await Bun.sleep(500)
+    model.disconnect()
+  }
+
+  async #grow(model: MirrorModel, sizeBytes: number): Promise<void> {
+    model.grow(sizeBytes)
+    while (!model.flush(this.isPeerReachable)) {
+      if (!model.role) throw new Error('the mirror is closed')
+      await Bun.sleep(500)
+    }
+  }
+
+  #startCheck(fromRegion: number): void {
+    if (this.check && this.check.nextRegion < regions) return
+    this.checks.push(fromRegion)
+    this.check = { nextRegion: fromRegion, regions, repairedRegions: 0, damagedRegions: 0 }
+  }
+
+  #close(): void {
+    const image = this.#image
+    if (image?.isMounted && image.mirror.role) image.isBroken = true
+    image?.mirror.close()
+    this.check = undefined
+  }
+
+  #publish(): void {
+    const { model, check, server } = this
+    const status = model?.role && { ...model.status!, check: check && { ...check } }
+    if (Bun.deepEquals(status, this.status)) return
+    this.status = status
+    server.inAgent(() => this.volume?.statusChanged())
   }
 }
 
-export function mirrorPlugin({ name, images, links, process }: Server): HolderPlugin {
-  let mirror: MirroredVolume | undefined
+export function mirrorPlugin(server: Server): HolderPlugin {
+  const { name, images, links, mirror, faults, world } = server
   const node: MirrorNode = {
     name,
     images: images as never,
-    lacksDrbd: async () => !images.hasDrbd,
-    readMetadata: async (image) => (image as unknown as MemoryImage).device.kernel,
-    async deviceOf(image) {
-      if (!images.hasDrbd) throw new Error('this machine lacks the kernel module drbd')
-      const { device } = image as unknown as MemoryImage
-      device.changed = () => process!.deliver(() => mirror?.deviceChanged())
-      return device as never
+    obstacle: async () => (mirror.hasFuse ? undefined : 'this machine lacks the kernel module fuse'),
+    attach: async () => {},
+    status: () => mirror.status,
+    request: (request, _, parameters) => mirror.request(...([request, parameters] as Request)),
+    async createMetadata(_, image) {
+      await faults.access()
+      await images.write(() => mirror.model!.createMetadata({ ...image, imageId: crypto.randomUUID() }))
+      return mirror.model!.header!
+    },
+    readHeader: () => faults.access().then(() => mirror.model!.header),
+    async attachDevice() {
+      const { role, header } = mirror.model!
+      if (role !== 'primary') throw new Error('no mirror is mounted')
+      images.own!.deviceBytes = header!.geometry.sizeBytes
+      return 'loop'
+    },
+    async detachDevice() {
+      if (images.own?.isMounted) world.fail('no errors', `${name} detaches a mounted device`)
     },
     ask: (peer, volume, message) => mirrorCall.ask(links as never, peer, { ...message, volume }),
-    endpointsTo: (_, slot) => ({ local: '192.0.2.1', remote: '192.0.2.2', port: mirrorPorts[0] + slot }),
-    guardPorts: async () => {},
+    routeTo: async () => ({ local: '192.0.2.1', remote: '192.0.2.2', port: mirrorPort }),
+    networkTo: () => undefined,
   }
+  mirror.volume = undefined
   mirrorCall.serve(links as never, async (message, peer) => {
-    if (!mirror) throw new Error(`${name} has no mirror yet`)
-    return mirror.answer(peer, message)
+    if (!mirror.volume || mirror.volume.isStopped) throw new Error(`${name} holds no mirror`)
+    return mirror.volume.answer(peer, message)
   })
   return {
     hold(held) {
-      mirror = new MirroredVolume(node, held)
-      return mirror
+      mirror.volume = new MirroredVolume(node, held)
+      return mirror.volume
     },
   }
 }

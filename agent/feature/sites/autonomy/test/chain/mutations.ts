@@ -1,5 +1,5 @@
 import type { Edit } from '../simulator/mutations.ts'
-import { modeMutations } from './scenes/mode-mutations.ts'
+import { mirrorMutations } from './scenes/mirror-mutations.ts'
 import { stopMutations } from './scenes/stop-mutations.ts'
 import { yieldMutations } from './scenes/yield-mutations.ts'
 
@@ -25,7 +25,7 @@ const timing = 'agent/control/object/failover-timing.ts'
 
 // biome-ignore format: a table
 export const mutations: Mutation[] = [
-  ...modeMutations,
+  ...mirrorMutations,
   ...yieldMutations,
   ...stopMutations,
   { name: 'the end of the lease also releases the copies', scene: 'slow-watchdog/copied', violates: 'one writer',

@@ -80,6 +80,28 @@ export const randomStandIn: History = {
   },
 }
 
+/** The faults of the mirror process and its disk, among the others. */
+export const randomMirror: History = {
+  shapes: { mode: ['mirrored'] },
+  async run(shop) {
+    const { random } = shop.world
+    await shop.deploy()
+    for (let step = random.integer(3, 10); step > 0; step--) {
+      const server = random.pick(shop.servers)
+      const { mirror } = server
+      await random.pick<() => unknown>([
+        () => mirror.kill(),
+        () => [shop.world.note('disk error', server.name), mirror.model?.failDisk()],
+        () => Object.assign(mirror, { isPortBlocked: !mirror.isPortBlocked }),
+        () => anyFault(shop, server),
+        () => anyFault(shop, server),
+      ])()
+      await shop.wait(0, random.pick([0.01, 1, 6, 30]))
+    }
+    await shop.heal()
+  },
+}
+
 export function anyFault(shop: Shop, server: Server): unknown {
   const { random } = shop.world
   if (random.chance(0.6)) {

@@ -1,5 +1,7 @@
+import type { Pod } from '../../../../../../api/schema/generated/types/core-v1.ts'
 import { MemoryDisk } from '../../../../../../mesh/branch/test/memory-disk.ts'
 import { fencePrefix } from '../../../../../control/object/fencing.ts'
+import { claimNamesOf } from '../../../../../control/object/pod-pvcs.ts'
 import type { Started } from '../../../../../framework/feature.ts'
 import type { SiteLogs } from '../../../../../framework/state/site-logs.ts'
 import { type FenceRecord, type GuardRecord, guardPrefix } from '../../../fencing/protocol/records.ts'
@@ -8,6 +10,7 @@ import { Host } from '../simulator/host.ts'
 import { startFeatures } from './features.ts'
 import { MemoryImages } from './images.ts'
 import { SimulatedMachine } from './machine.ts'
+import { MirrorProcess } from './mirrors.ts'
 import { type ArpSocket, Links } from './network.ts'
 import { NodeFaults } from './node-faults.ts'
 import { outsideProcess, Process } from './process.ts'
@@ -18,7 +21,10 @@ export type Stop = 'agent stopping' | 'reboot' | 'poweroff'
 export class Server extends Host {
   readonly siteLogDisk = new MemoryDisk(this.world.random.next)
   readonly faults = new NodeFaults(this)
-  readonly images = new MemoryImages()
+  readonly images = new MemoryImages(this)
+  readonly mirror = new MirrorProcess(this)
+  /** Changes when the server loses its log, as with an older copy of its disk. */
+  logId = 'first'
   /** The uids of the frozen pods. */
   readonly frozen = new Set<string>()
   readonly arpSockets = new Set<ArpSocket>()
@@ -30,6 +36,8 @@ export class Server extends Host {
   readonly liftedFences = new Set<string>()
   override bootedMs = -3_600_000
   clockRate = 1
+  /** False until the cluster's upgrade from a release without the mirror process is confirmed. */
+  canMirror = true
   /** A firewall drops its guard's datagrams in both directions. That is no fault, so no repair ends it. */
   isGuardPortClosed = false
   /** What the network does to its guard's datagrams: `blocked` in both directions, or `held` on their way out. */
@@ -49,6 +57,7 @@ export class Server extends Host {
   links: Links | undefined
   siteLogs: SiteLogs | undefined
   fencingWarnings: Started['warnings']
+  wakeHolders: (() => void) | undefined
   /** Ends the agent's features gracefully. */
   stopFeatures: ((how: Stop) => Promise<void>) | undefined
   /** When the agent last could hear the cluster's leader, unless it can now. */
@@ -57,6 +66,10 @@ export class Server extends Host {
 
   get others(): Server[] {
     return this.site.hosts.filter((host) => host !== this) as Server[]
+  }
+
+  get volumeUsers(): Pod[] {
+    return [...this.containers.values()].filter((pod) => claimNamesOf(pod).includes('data'))
   }
 
   /** By its record in the site log. */
@@ -164,14 +177,12 @@ export class Server extends Host {
     this.guard = new SimulatedMachine(this)
     this.frozen.clear()
     this.arpSockets.clear()
-    for (const image of this.images.values()) {
-      image.isMounted = false
-      void image.device.down()
-    }
+    for (const image of this.images.values()) image.isMounted = false
+    this.mirror.stop()
   }
 
   /** A copy of the pod, so that the client can tell a restarted container from its predecessor. */
-  override startContainer(pod: Parameters<Host['startContainer']>[0]): void {
+  override startContainer(pod: Pod): void {
     outsideProcess(() => super.startContainer({ ...pod }))
   }
 }

@@ -1,8 +1,12 @@
 /** A shop with one protected database, as its owner would set it up. */
+import type { Client as ApiClient } from '../../../../../../api/client/client.ts'
 import { SiteSwitch } from '../../../../../../api/client/site-switch.ts'
+import type { KubernetesObject } from '../../../../../../api/object/object.ts'
+import type { ResourceRef } from '../../../../../../api/object/resource-ref.ts'
 import { boundSiteLabel, siteLabel } from '../../../../../../api/object/site.ts'
 import { sites } from '../../../../../../api/object/site-kind.ts'
 import {
+  acceptsLoss,
   modeOf,
   protectedClassName,
   type ReplicatedVolume,
@@ -14,6 +18,7 @@ import {
 import * as refs from '../../../../../../api/schema/generated/resources.ts'
 import { clockError } from '../../../../../control/object/failover-timing.ts'
 import { fenceMarkOf, fencePrefix } from '../../../../../control/object/fencing.ts'
+import { withSiteVolumes } from '../../../../../control/volume-state/client.ts'
 import { PodGates } from '../../../../../framework/state/pod-gates.ts'
 import { builtInClasses } from '../../../../data/volumes/control/classes.ts'
 import { volumeCrd } from '../../../../data/volumes/control/crd.ts'
@@ -24,11 +29,12 @@ import { deploymentOf, namespace, onMain } from '../simulator/objects.ts'
 import type { Site, World } from '../simulator/world.ts'
 import { Client, writeEveryMs } from './client.ts'
 import { startFeatures } from './features.ts'
+import { MirrorProcess } from './mirrors.ts'
 import { Server } from './server.ts'
 import { witnessAddress } from './witness.ts'
 
 export interface Shape {
-  /** Without a mode, the pod has no volume. */
+  /** `mirrored` is a protected volume, and `copied` has a class with `failover: auto`. Without a mode, the pod has no volume. */
   mode: VolumeMode | undefined
   kind: 'StatefulSet' | 'Deployment'
   /** `none` is a site of one server. */
@@ -40,6 +46,14 @@ export interface Shape {
   size?: number | undefined
 }
 
+const classes = [
+  ...builtInClasses,
+  {
+    ...builtInClasses[0]!,
+    metadata: { name: 'lossy' },
+    parameters: { mode: 'copied', every: '10s', failover: 'auto' },
+  },
+]
 const sizes = { none: 1, cluster: 2, witness: 2, router: 2, 'third server': 3 }
 
 export class Shop {
@@ -59,7 +73,6 @@ export class Shop {
     this.site = world.addSite('shop', shape.size ?? sizes[shape.thirdVote], random.pick([5, 40, 300]), Server)
     this.servers = this.site.hosts as Server[]
     if (shape.lease === 'arp') for (const server of this.servers) server.isGuardPortClosed = true
-    for (const { images } of this.servers) images.hasDrbd = shape.mode === 'mirrored'
     if (shape.hasClockErrors)
       for (const server of this.servers) server.clockRate += random.pick([-clockError, 0, clockError])
   }
@@ -67,6 +80,15 @@ export class Shop {
   /** As main has it. */
   get volume(): ReplicatedVolume | undefined {
     return onMain(this.world, replicatedVolumes)[0]
+  }
+
+  /** At head office. It reads and writes a Volume's status wherever that is decided. */
+  get admin(): ApiClient {
+    return withSiteVolumes(this.world.api.client('admin'), this.world.bound!.siteLogs)
+  }
+
+  get workloads(): ResourceRef<KubernetesObject> {
+    return this.shape.kind === 'Deployment' ? refs.deployments : refs.statefulsets
   }
 
   get primary(): Server {
@@ -82,7 +104,8 @@ export class Shop {
   }
 
   get maxLossSeconds(): number {
-    return this.shape.mode === 'copied' ? this.volume!.spec.policy.maxLossSeconds : 0
+    const { spec } = this.volume!
+    return acceptsLoss(spec) ? spec.policy.maxLossSeconds : 0
   }
 
   /** Another server's copy of the log may still have a fence that this server has lifted. */
@@ -113,6 +136,7 @@ export class Shop {
       server.guard.port.release()
       server.isArpFiltered = false
       server.hasCable = true
+      server.mirror.isPortBlocked = false
     }
     this.world.changed('network repaired', this.site.name)
   }
@@ -148,7 +172,7 @@ export class Shop {
     await admin.resource(sites).create({ metadata: { name: 'shop' }, spec: spec ?? {} })
     for (const { name, number } of this.servers) {
       const annotations = {
-        [volumeSupportAnnotation]: JSON.stringify({ modes: ['copied', shape.mode], freeBytes: 1e11 }),
+        [volumeSupportAnnotation]: JSON.stringify({ modes: ['copied', 'mirrored'], freeBytes: 1e11 }),
         'skein.local/site-assignment': JSON.stringify({ router: 'shop' }),
       }
       const status = {
@@ -165,20 +189,30 @@ export class Shop {
     setInterval(() => this.#tick(), writeEveryMs)
   }
 
-  async bind(): Promise<void> {
-    const labels = { [siteLabel]: 'shop', [boundSiteLabel]: 'shop' }
+  bind(): Promise<void> {
+    return this.#labelNamespace('shop')
+  }
+
+  /** Waits until the volume has returned to main. */
+  async unbind(): Promise<void> {
+    await this.#labelNamespace(null)
+    await this.wait(20)
+  }
+
+  async #labelNamespace(site: string | null): Promise<void> {
+    const labels = { [siteLabel]: site, [boundSiteLabel]: site }
     await this.world.api
       .client('admin')
       .resource(refs.namespaces)
       .patch(namespace, { metadata: { labels } }, { type: 'merge' })
   }
 
-  async deploy(storageClassName = protectedClassName): Promise<void> {
+  async deploy(storageClassName = this.shape.mode === 'copied' ? 'lossy' : protectedClassName): Promise<void> {
     const admin = this.world.api.client('admin')
     await this.bind()
     await admin
       .resource(refs.storageclasses)
-      .create(structuredClone(builtInClasses.find(({ metadata }) => metadata?.name === storageClassName)!))
+      .create(structuredClone(classes.find(({ metadata }) => metadata?.name === storageClassName)!))
     await admin.resource(refs.persistentvolumeclaims, namespace).create({
       metadata: { name: 'data' },
       spec: {
@@ -187,12 +221,17 @@ export class Shop {
         resources: { requests: { storage: '1Gi' } },
       },
     })
+    await this.createWorkload()
+    await this.#untilProtected()
+  }
+
+  async createWorkload(): Promise<void> {
+    const admin = this.world.api.client('admin')
     const db = deploymentOf({ name: 'db', replicas: 1, site: 'shop', strategy: { type: 'Recreate' } })
     const { selector, template } = db.spec!
     template.spec!.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
     if (this.shape.kind === 'Deployment') await admin.resource(refs.deployments).create(db)
     else await admin.resource(refs.statefulsets).create({ metadata: db.metadata, spec: { selector, template } })
-    await this.#untilProtected()
   }
 
   /** Ends all faults, and waits until the database is protected again. */
@@ -201,6 +240,7 @@ export class Shop {
     this.reconnect()
     for (const server of this.servers) {
       server.guard.repair()
+      server.mirror.hasFuse = true
       server.setStalled(false)
       server.start()
     }
@@ -227,6 +267,7 @@ export class Shop {
     const hasReplica = volume.status.mirror
       ? volume.status.mirror.state === 'current'
       : this.standby?.images.list()[0]?.newest?.version.epoch === volume.status.epoch
+    if (volume.status.mirror && this.primary.mirror.status?.link !== 'in-sync') return 'the mirror is not in sync'
     if (!hasReplica || volume.status.handover) return 'the volume has no replica'
     if (
       servers.some(
@@ -244,17 +285,8 @@ export class Shop {
 
   #tick(): void {
     const { servers, world, client } = this
-    if (servers.some(({ images }) => images.hasDrbd))
-      for (const server of servers) {
-        const reachable = server.others
-          .filter((other) => server.exchangesPacketsWith(other) && !other.images.blocksDrbd)
-          .flatMap(({ images }) => images.list())
-        for (const { device } of server.images.values())
-          device.advance(
-            reachable.map((image) => image.device.kernel),
-            performance.now(),
-          )
-      }
+    for (const { mirror } of servers) mirror.tick()
+    MirrorProcess.advance(servers)
     const alone = servers.filter(({ name, siteLogs }) => siteLogs?.own?.status.voters.join() === name)
     if (alone.length > 1 && !client.allowsTwoWriters) world.fail('one site log', 'two servers have the only vote')
     client.write()

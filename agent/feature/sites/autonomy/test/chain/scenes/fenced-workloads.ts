@@ -1,13 +1,7 @@
 /** What the stages of a fence do to workloads other than the protected database. */
 
-import { boundSiteLabel, siteLabel, verdictOf } from '../../../../../../../api/object/site.ts'
-import {
-  deployments,
-  namespaces,
-  nodes,
-  pods,
-  statefulsets,
-} from '../../../../../../../api/schema/generated/resources.ts'
+import { verdictOf } from '../../../../../../../api/object/site.ts'
+import { deployments, nodes, pods, statefulsets } from '../../../../../../../api/schema/generated/resources.ts'
 import type { Pod } from '../../../../../../../api/schema/generated/types/core-v1.ts'
 import { fenceMarkOf } from '../../../../../../control/object/fencing.ts'
 import { isReady } from '../../../../../../control/object/pod.ts'
@@ -88,9 +82,7 @@ export const fencedWorkloads: Record<string, Scene> = {
     shapes: pair,
     async act({ shop, primary }) {
       const { world, client } = shop
-      const labels = { [siteLabel]: null, [boundSiteLabel]: null }
-      await world.api.client('admin').resource(namespaces).patch(namespace, { metadata: { labels } }, { type: 'merge' })
-      await shop.wait(20)
+      await shop.unbind()
       client.allowsTwoWriters = true
       primary.killAgent()
       primary.guardPath = 'blocked'

@@ -17,7 +17,7 @@ export const situations = {
   'power-cut': {
     situation: 'The primary loses power',
     result: 'fails over',
-    remark: '`skein site check` predicts the time and the loss.',
+    remark: '`skein site check` predicts the time.',
     isPredicted: true,
     act: ({ primary }) => primary.cutPower(),
   },
@@ -54,14 +54,12 @@ export const situations = {
   'pulled-cable': {
     situation: "The primary's network cable is pulled",
     result: 'fails over',
-    remark: 'A copy also lacks the writes until the pod is frozen.',
     act: ({ primary }) => primary.setCable(false),
   },
   'isolated-guard-hangs': {
     situation: "The primary's cable is pulled, and its guard hangs",
     result: 'fails over',
-    remark:
-      'The watchdog resets the primary. On a mirror, the former pod may run until then, but cannot write to the volume.',
+    remark: 'The watchdog resets the primary. The former pod may run until then, but cannot write to the volume.',
     shapes: guarded,
     async act({ shop, primary }) {
       primary.setCable(false)
@@ -72,7 +70,7 @@ export const situations = {
   'no-watchdog': {
     situation: 'The same, on a server without a watchdog',
     result: { copied: 'two writers', mirrored: 'fails over' },
-    remark: 'On a mirror, the former pod keeps running, but cannot write to the volume.',
+    remark: 'The former pod keeps running, but cannot write to the volume.',
     shapes: guarded,
     mayOverlap: true,
     async act({ shop, primary }) {
@@ -109,6 +107,18 @@ export const situations = {
     situation: "The primary's agent crashes or hangs",
     result: 'continues',
     act: ({ shop, primary }) => (shop.world.random.chance(0.5) ? primary.killAgent() : primary.setStalled(true)),
+  },
+  'mirror-killed': {
+    situation: "The primary's mirror process is killed",
+    result: { mirrored: 'pauses' },
+    remark: 'The agent starts the process again, and restarts the pod.',
+    act: ({ primary }) => primary.mirror.kill(),
+  },
+  'mirror-port-closed': {
+    situation: 'A firewall blocks TCP port 29000 between the two servers',
+    result: { mirrored: 'pauses' },
+    remark: 'The mirror is outdated until the port is open again, so nothing can fail over.',
+    act: ({ standby }) => Object.assign(standby.mirror, { isPortBlocked: true }),
   },
   'standby-dies': {
     situation: 'The standby loses power',
@@ -227,8 +237,7 @@ export const situations = {
   'blackout-standby-boots': {
     situation: 'Both lose power, and only the standby boots',
     result: 'fails over',
-    remark:
-      'It first waits several minutes for the primary. After a long outage, a copy may count as older than `maxLoss`.',
+    remark: 'It first waits several minutes for the primary.',
     shapes: withArbiter,
     act: ({ standby }) => blackout(standby),
   },

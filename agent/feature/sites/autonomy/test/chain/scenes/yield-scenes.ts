@@ -71,7 +71,6 @@ export const yields = {
   'yield-runtime': {
     situation: 'The same since its agent started, or the primary cannot mount the volume',
     result: 'fails over',
-    remark: 'No last copy can be sent, so a copy first waits five minutes for a repair.',
     async act({ shop, primary, standby }) {
       keepDown(primary, 'runtime')
       restartAgent(primary)
