@@ -129,6 +129,7 @@ export class MirrorLayer implements BlockLayer {
     if (!side.header) return
     if (held.role === 'mirror') {
       await side.until(() => side.status?.link === 'in-sync' || side.state.mirror?.state !== 'current', leavingMs)
+      this.standby.isLeaving = true
       // After a flushed handover, nothing is written any more, and the mark would keep this node from taking over.
       const isAwaited = (): boolean => held.role === 'mirror' && this.isConnected && !side.state.handover?.flushed
       await side.locked(async () => side.status?.role === 'standby' && isAwaited() && side.request('leave', {}))
@@ -142,7 +143,7 @@ export class MirrorLayer implements BlockLayer {
   }
 
   resume(): void {
-    this.#isShutDown = false
+    this.#isShutDown = this.standby.isLeaving = false
   }
 
   async #reopen(open: () => Promise<void>): Promise<void> {

@@ -15,6 +15,8 @@ const reopenMs = 30_000
 export class Standby {
   /** The image is being set aside. */
   isDiverged = false
+  /** The machine is shutting down. A resync would take back the primary's permission to continue alone. */
+  isLeaving = false
   readonly #pauses = new Backoff({ firstMs: 5000, maxMs: 300_000 })
   #nextAskMs = 0
   #reopenAtMs: number | undefined
@@ -39,7 +41,7 @@ export class Standby {
     }
     if (status.route && note.peer !== state.primary) await side.request('disconnect', {})
     if (isConnected(status)) this.#pauses.reset()
-    if (side.status?.route) return
+    if (side.status?.route || this.isLeaving) return
     if (performance.now() >= this.#nextAskMs) {
       this.#nextAskMs = performance.now() + this.#pauses.nextMs()
       // A primary that is away makes its offer when it returns.
@@ -56,6 +58,7 @@ export class Standby {
       throw new Error(`node ${node.name} is not the mirror of node ${from} in epoch ${offer.epoch}`)
     if (!isIP(local) || !isIP(remote) || port !== mirrorPort) throw new Error('the offer has invalid addresses')
     if (status?.role !== 'standby') throw new Error(`node ${node.name} has not set up its image yet`)
+    if (this.isLeaving) throw new Error(`node ${node.name} is shutting down`)
     if (status.stopReason) throw new Error(`on node ${node.name}, ${status.stopReason.message}`)
     if (this.isDiverged || hasDiverged(state, status.header, offer)) {
       if (!this.isDiverged) void this.#keepDiverged()
