@@ -23,6 +23,8 @@ export class MirrorProcess {
   hasFuse = true
   /** A firewall drops the traffic to the mirrors' port. */
   isPortBlocked = false
+  /** How long the agent needs to detach the loop device. */
+  detachMs = 0
   /** As the agent sees it. */
   status: VolumeStatus | undefined
   /** The running agent's hooks. */
@@ -196,6 +198,7 @@ export function mirrorPlugin(server: Server): HolderPlugin {
       return 'loop'
     },
     async detachDevice() {
+      if (mirror.detachMs > 0) await Bun.sleep(mirror.detachMs)
       if (images.own?.isMounted) world.fail('no errors', `${name} detaches a mounted device`)
     },
     ask: (peer, volume, message) => mirrorCall.ask(links as never, peer, { ...message, volume }),

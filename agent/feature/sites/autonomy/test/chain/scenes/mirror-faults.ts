@@ -114,6 +114,15 @@ export const mirrorFaults: Record<string, History> = {
     standby.start()
     await expectWithin(shop, 30, 'the standby connects again', () => primary.mirror.status?.link === 'in-sync')
   }),
+  /** The primary must not get the time to connect again, and to give up its permission to be alone. */
+  'slow-leave': mirrorHistory(async ({ shop, primary, standby }) => {
+    await loseQuorum(shop)
+    standby.mirror.detachMs = 12_000
+    await standby.shutDown('reboot')
+    standby.mirror.detachMs = 0
+    await shop.wait(5)
+    await expectServedBy(shop, primary, 1, 'the primary continues alone')
+  }),
   /** The Volume still calls the mirror current. */
   'failover-after-leave': mirrorHistory(async ({ shop, primary, standby }) => {
     await loseQuorum(shop)

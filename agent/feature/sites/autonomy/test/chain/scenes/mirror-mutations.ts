@@ -12,6 +12,8 @@ export const mirrorMutations = [
     file: `${volumes}/mirror/standby.ts`, from: 'hasDiverged(state, status.header, offer)', to: 'false' },
   { name: 'a standby shuts down without leaving', scene: 'mirror-leave-without-quorum', violates: 'the primary continues alone',
     file: `${volumes}/mirror/layer.ts`, from: "side.request('leave', {})", to: 'true' },
+  { name: 'a standby that has left connects again', scene: 'mirror-slow-leave', violates: 'the primary continues alone',
+    file: `${volumes}/mirror/layer.ts`, from: 'this.standby.isLeaving = true', to: '' },
   { name: 'a failed volume is closed before its pods are killed', scene: 'mirror-disk-error-while-alone', violates: 'no I/O error reaches a pod',
     file: `${volumes}/mirror/primary.ts`, from: 'void succeeds(side.held.killUsers())', to: '' },
   { name: 'a new agent counts the findings of a check again', scene: 'mirror-weekly-check', violates: 'each finding counts once',
