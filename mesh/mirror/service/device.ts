@@ -8,7 +8,7 @@ const probeMs = 2000
  * The loop device serves its queue in order, so a commit waits for all bulk writes in it. A short queue keeps them in
  * front of the device, where the kernel takes turns. A request of 1 MiB is one FUSE request.
  */
-const queueOptions = { nr_requests: '4', max_sectors_kb: '1024' }
+const queueOptions = { nr_requests: '8', max_sectors_kb: '1024' }
 const defaultRequests = '128'
 
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
