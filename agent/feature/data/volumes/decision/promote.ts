@@ -49,10 +49,11 @@ export function lossOf(
   state: VolumeState,
   { node, newest, lagSeconds, mirror, isUnchecked }: HolderReport,
 ): Loss | undefined {
-  if (state.mirror?.peer === node)
-    return {
-      kind: isCurrentPeer(state, node) && mirror && !mirror.isBehind && !isUnchecked ? 'nothing' : 'since-fencing',
-    }
+  if (state.mirror?.peer === node) {
+    if (isCurrentPeer(state, node) && mirror && !mirror.isBehind && !isUnchecked) return { kind: 'nothing' }
+    const since = state.mirror.outdatedAt
+    return { kind: 'since-fencing', ...(since && { since }) }
+  }
   if (!newest) return undefined
   if (state.handover?.flushed && state.handover.to === node && !isUnchecked) return { kind: 'nothing' }
   return { kind: 'since-copy', takenAtMs: newest.takenAtMs, ...(lagSeconds !== undefined && { lagSeconds }) }

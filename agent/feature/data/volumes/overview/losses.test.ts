@@ -72,6 +72,7 @@ test('a forced mirror has lost the writes since its first fencing, and a current
   }
   const outdated = store(store(mirrored, fence, '08:00:00'), fence, '09:00:00')
   expect(lossesAfter(outdated)).toEqual([{ epoch: 2, from: 'a1', since: at('08:00:00'), until: at('09:59:00') }])
+  expect(promote(outdated, 'mirrored', inSync, true)).toMatchObject({ loss: { since: at('08:00:00') } })
   expect(lossesAfter(store(outdated, markCurrent, '09:30:00'))).toBeUndefined()
 })
 

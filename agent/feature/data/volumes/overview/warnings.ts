@@ -59,7 +59,9 @@ export const volumeMirrorDegraded = defineWarning(
   (pvc: string, peer?: string) => ({
     object: pvc,
     text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
-    remedy: peer ? `keep ${peer} running until the mirror has resynchronized` : 'add a server to the site',
+    remedy: peer
+      ? `start ${peer} if it is down, and keep it running until the mirror has resynchronized`
+      : 'add a server to the site',
   }),
 )
 
