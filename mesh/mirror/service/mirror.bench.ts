@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { quantile } from '../../../scripts/benchmark/quantile.ts'
 import { output } from '../../../test/lab/command.ts'
+import { processUse } from '../../../test/lab/process-use.ts'
 import { bulkMb, commitP99Ms, Database, readMbPerSecond, writeMbPerSecond } from './test/loads.ts'
 import { createMirror, fromSource, Server } from './test/servers.ts'
 
@@ -35,7 +36,6 @@ interface Side {
   database?: Database
 }
 
-/** Each returns its figure. The CPU time is shown for each unit of a rate. */
 const measures: Record<string, (side: Side) => Promise<number>> = {
   'pgbench-1 tps': ({ database }) => database!.transactionsPerSecond(1, seconds),
   'pgbench-8 tps': ({ database }) => database!.transactionsPerSecond(8, seconds),
@@ -48,12 +48,8 @@ const measures: Record<string, (side: Side) => Promise<number>> = {
 const procField = ({ process }: Server, file: string, name: string): number =>
   Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(readFileSync(`/proc/${process.pid}/${file}`, 'utf8'))![1])
 
-const memoryMb = (server: Server): number => procField(server, 'status', 'RssAnon') / 1024
-
-function cpuMs({ process }: Server): number {
-  const fields = readFileSync(`/proc/${process.pid}/stat`, 'utf8').split(' ')
-  return 10 * (Number(fields[13]) + Number(fields[14]))
-}
+const memoryMb = ({ process }: Server): number => processUse(process.pid).ownMb
+const cpuMs = ({ process }: Server): number => Math.round(1000 * processUse(process.pid).cpuSeconds)
 
 const wakeUps = (server: Server): number =>
   readdirSync(`/proc/${server.process.pid}/task`).reduce(
@@ -91,6 +87,9 @@ const sides: Side[] = [
 ]
 if (isWanted('pgbench-1') || isWanted('pgbench-8'))
   for (const side of sides) side.database = cleanup.use(await Database.start(side.directory))
+
+// The JIT compiler and the database's cache need a moment.
+for (const { database } of sides) await database?.transactionsPerSecond(8, seconds)
 
 const peaksMb = new Map<Server, number>()
 const sampler = setInterval(() => {
