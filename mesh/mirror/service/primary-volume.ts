@@ -5,7 +5,7 @@ import { CommitPredictor } from './commit-predictor.ts'
 import type { VolumeRequests, VolumeStatus } from './control.ts'
 import { Dialer } from './dialer.ts'
 import { closeFiles, type OpenFiles, withFiles } from './disk-file.ts'
-import { after, type Timer } from './event-loop.ts'
+import { after, sleep, type Timer } from './event-loop.ts'
 import { type BlockDevice, FuseServer, type FuseState, mountFuse } from './fuse.ts'
 import { PacedCheck, sweepEveryMs } from './paced-check.ts'
 import { type Peer, problemOf, routeOf, type SavedVolume, statusAfterClosing, type Volume } from './volume.ts'
@@ -13,6 +13,8 @@ import { type Peer, problemOf, routeOf, type SavedVolume, statusAfterClosing, ty
 type Parameters = VolumeRequests['openPrimary']
 
 const retryEveryMs = 1000
+/** The core signals every commit, and its status scans a bitmap that grows with the volume. */
+const followEveryMs = 20
 
 export class PrimaryVolume implements Volume {
   readonly core: Primary
@@ -63,7 +65,7 @@ export class PrimaryVolume implements Volume {
       header,
       link: standby,
       route: routeOf(this.#link?.peer),
-      linkProblem: problemOf(this.#linkProblem),
+      linkProblem: standby === 'in-sync' ? undefined : problemOf(this.#linkProblem),
       resyncPercent,
       isServing,
       isDiskFull,
@@ -163,6 +165,7 @@ export class PrimaryVolume implements Volume {
         })
       this.#onChange()
       await this.core.nextChange()
+      await sleep(followEveryMs)
     }
   }
 

@@ -3,7 +3,7 @@ import { KeyedMutex } from '../../concurrency/keyed-mutex.ts'
 import { MirrorError } from '../error.ts'
 import type { VolumeRequests, VolumeStatus } from './control.ts'
 import type { VolumeCommand } from './control-protocol.ts'
-import { after, endsWithin, type Timer } from './event-loop.ts'
+import { defer, endsWithin } from './event-loop.ts'
 import { Listeners } from './listeners.ts'
 import { PrimaryVolume } from './primary-volume.ts'
 import { StandbyVolume } from './standby-volume.ts'
@@ -14,8 +14,6 @@ export interface SavedVolumes {
   listeners: Record<string, number>
 }
 
-/** The core signals every commit, so changes are collected for this long. */
-const publishAfterMs = 20
 const settleWithinMs = 2000
 const suspendWithinMs = 5000
 
@@ -30,10 +28,8 @@ export class Volumes {
   readonly #turns = new KeyedMutex()
   /** The requests that have or await their turn. */
   readonly #starting = new Set<Promise<unknown>>()
-  readonly #changed = new Set<string>()
   /** The volumes that are between `suspend` and the end of a failed upgrade. */
   readonly #suspended = new Set<string>()
-  #publishTimer: Timer | undefined
   /** Resolves when an upgrade has failed. */
   #upgrade: Promise<void> | undefined
 
@@ -172,18 +168,12 @@ export class Volumes {
     throw refusal(name, volume, 'standby')
   }
 
+  /** Waits for the present handler to finish, so that no status shows half of a change. */
   #notifier(name: string): () => void {
-    return () => {
-      this.#changed.add(name)
-      this.#publishTimer ??= after(publishAfterMs, () => {
-        this.#publishTimer = undefined
-        for (const each of this.#changed) this.#publish(each)
-      })
-    }
+    return () => defer(() => this.#publish(name))
   }
 
   #publish(name: string): void {
-    this.#changed.delete(name)
     const status = this.#open.get(name)?.status
     // A core that is being closed calls itself stopped, which an agent would take for a failed disk.
     if (this.#suspended.has(name) || status?.stopReason?.code === 'closed') return
