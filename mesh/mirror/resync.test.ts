@@ -74,6 +74,15 @@ describe('a resync', () => {
     }
   })
 
+  test('confirms nothing alone while it stores that it is no longer alone', () => {
+    const pair = Pair.inSync()
+    pair.outdate(2)
+    const { receiver } = connect(pair.a, pair.b)
+    while (durableHeader(pair.a.disk)?.isAlone) expect(pair.scheduler.step()).toBe(true)
+    receiver!.close(new MirrorError('disconnected', ''))
+    expect(pair.primary.status.isServing).toBe(false)
+  })
+
   test('that ends during a new outdating does not take the new permission back', () => {
     const pair = Pair.inSync()
     pair.outdate(2)
