@@ -90,7 +90,7 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
       status.copies.filter((name) => nodeOf(name) && isDead(name)),
     )
   if (modeOf(volume) === 'mirrored' && status.mirror?.state !== 'current')
-    yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer)
+    yield warn.volumeMirrorDegraded(pvc, status.mirror?.peer, status.mirror && isDead(status.mirror.peer))
   // Without any copy, the warning above says so.
   if (modeOf(volume) === 'mirrored' || spec.policy.failover !== 'auto' || acceptsLoss(spec) || length === 0) return
   const holders = holdersOf(status).flatMap((name) => nodeOf(name) ?? [])

@@ -56,11 +56,11 @@ export const volumeMirrorDegraded = defineWarning(
     remedy:
       "If the mirror's node is up, wait until the mirror has resynchronized. Otherwise bring that node back, or add a server to the site.",
   },
-  (pvc: string, peer?: string) => ({
+  (pvc: string, peer?: string, isPeerDown = false) => ({
     object: pvc,
     text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
     remedy: peer
-      ? `start ${peer} if it is down, and keep it running until the mirror has resynchronized`
+      ? `${isPeerDown ? `start ${peer}, and keep it` : `keep ${peer}`} running until the mirror has resynchronized`
       : 'add a server to the site',
   }),
 )
