@@ -109,7 +109,12 @@ test('a mounted image that is read-only or deleted is reported', async () => {
 })
 
 test('an orphaned image is a source only for its own PVC, and only if it has data', async () => {
-  const holder = { images: scene.images, nodeName: 'a', held: (name: string) => scene.node.holders.get(name) }
+  const holder = {
+    images: scene.images,
+    nodeName: 'a',
+    held: (name: string) => scene.node.holders.get(name),
+    releaseOrphan: () => scene.node.release('v'),
+  }
   const read = (pvc: string) => orphanData(holder, 'v', pvc).catch(String)
   expect(await read('shop/data')).toContain('no orphaned image')
   scene.store({ epoch: 2, primary: 'b', copies: [] })

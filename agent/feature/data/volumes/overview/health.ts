@@ -73,7 +73,7 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     const primary = nodeOf(status.primary) ?? {}
     const isRecent = nowMs - (failureTimeMs(primary) ?? 0) < 2 * fencedAfterMs
     // A failover follows a complete fence immediately, unless it is refused or delayed.
-    const stage = isRecent && !fenceMarkOf(primary)?.isComplete ? 'due' : 'overdue'
+    const stage = isRecent && !fenceMarkOf(primary)?.isComplete ? 'due' : status.mirror ? 'lossless' : 'overdue'
     const hasReplica = holdersOf(status).length > 1
     const awaitsPerson = status.mirror ? status.mirror.state === 'outdated' : holdOn(volume)?.code === 'no-mirror'
     const failover = awaitsPerson ? (status.mirror ? 'outdated' : 'no-mirror') : siteFailsOver ? stage : undefined

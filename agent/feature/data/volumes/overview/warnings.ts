@@ -160,12 +160,18 @@ export const volumePrimaryDead = defineWarning(
     summary: 'The primary of a replicated volume is down, and the volume has not failed over.',
     remedy: 'Start the server, or run skein volumes promote.',
   },
-  (pvc: string, node: string, hasCopy: boolean, failover?: 'due' | 'overdue' | 'no-mirror' | 'outdated') => {
+  (
+    pvc: string,
+    node: string,
+    hasCopy: boolean,
+    failover?: 'due' | 'overdue' | 'lossless' | 'no-mirror' | 'outdated',
+  ) => {
     const [namespace, name] = pvc.split('/')
     const promote = `skein volumes promote ${pvc}`
     const remedies = {
       due: `wait a minute for the failover, or start ${node}`,
       overdue: `see what delays the failover with skein why pvc/${name} -n ${namespace}. Start ${node}, or accept a loss with ${promote}`,
+      lossless: `start ${node}, or run ${promote}, which loses nothing. A PVC fails over automatically only if a pod needs it and can run beside its mirror`,
       'no-mirror': `start ${node}, which loses nothing, or accept a loss with ${promote}`,
       outdated: `start ${node}, which loses nothing, or accept a loss with ${promote} --force`,
     }

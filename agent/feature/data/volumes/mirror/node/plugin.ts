@@ -51,7 +51,8 @@ export function startMirrors(context: HolderContext): HolderPlugin {
     detachDevice,
     async ask(to, volume, message) {
       const member = peers.members().find(({ name }) => name === to)
-      if (!member) throw new Error(`node ${to} has left the cluster`)
+      if (!member)
+        throw new Error(`node ${to} has left the cluster; run kubectl delete node ${to}, so that it is replaced`)
       await mirrorCall.ask(peers.tunnels, member.key, { ...message, volume })
     },
     routeTo: (peer) => routeTo(context, peer),
