@@ -17,6 +17,12 @@ export class ForcedModel extends MirroredModel {
       throw new Violation('dropped version', 'an acknowledged write is in no image')
   }
 
+  /** A failover can choose a forced standby just as it sets its image aside. A person must then choose the other node. */
+  override unsettled(): string | undefined {
+    const { world } = this
+    return this.images.has(world.server(world.stored.primary)) ? super.unsettled() : undefined
+  }
+
   protected override acknowledge(_server: Server, _image: MirrorImage, write: Writes): void {
     this.world.acknowledged |= write
   }

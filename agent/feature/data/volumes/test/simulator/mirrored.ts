@@ -94,7 +94,9 @@ export class MirroredModel extends HolderModel<MirrorImage> implements Model {
     const { stored, servers, late } = this.world
     const { primary, mirror } = stored
     if (late?.name === primary || (late && stored.promotion && !stored.promotion.accepted)) return undefined
-    const { mirror: own, note } = this.images.get(this.world.server(primary))!
+    const image = this.images.get(this.world.server(primary))
+    if (!image) return 'the primary has no image'
+    const { mirror: own, note } = image
     // The standby has left or lost its disk during a handover, and its peer was replaced before it could decline.
     if (!mayPromote(own.header!) && !isForced(stored, note) && !trustsPeer(stored)) return undefined
     if (servers.some(({ name, hasPod }) => hasPod !== (name === primary))) return 'the pod is not on the primary alone'

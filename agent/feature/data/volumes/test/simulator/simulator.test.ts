@@ -74,7 +74,7 @@ test.each<Variant>([
   [
     'a handover that does not wait for the last transfer',
     'copied',
-    2,
+    3,
     unsafe,
     {
       nextMove: (state, ...rest) =>
@@ -93,7 +93,7 @@ test.each<Variant>([
   [
     'versions whose numbers can repeat',
     'disasters',
-    350,
+    946,
     /dropped version/,
     { nextVersion: (head, facts) => real.nextVersion(head, { ...facts, run: '' }) },
   ],
@@ -107,7 +107,7 @@ test.each<Variant>([
   [
     'a primary that does not compare versions',
     'disasters',
-    76,
+    81,
     /lost write/,
     { chooseAtStart: (evidence, disk) => real.chooseAtStart(evidence, disk, undefined) },
   ],
@@ -122,14 +122,14 @@ test.each<Variant>([
   [
     'a restore that prefers the backup to a copy',
     'disasters',
-    35,
+    64,
     /lost write/,
     { restoreNeed: (restore) => ({ ...real.restoreNeed(restore), leaves: ({ state }) => state === 'absent' }) },
   ],
   [
     'a holder that retires without a verified successor',
     'disasters',
-    386,
+    835,
     /dropped version/,
     { hasSuccessor: () => true },
   ],
@@ -143,14 +143,14 @@ test.each<Variant>([
   [
     'a removal that overlooks diverged versions',
     'disasters',
-    39,
+    43,
     /dropped version/,
     { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ kind }) => kind !== 'diverged') },
   ],
   [
     'copies that are ordered by their clocks',
     'disasters',
-    782,
+    788,
     /lost write/,
     {
       promoteSet: (set, nodes) =>
@@ -170,7 +170,7 @@ test.each<Variant>([
   [
     'a restore that waits only for named holders',
     'disasters',
-    1948,
+    2859,
     /lost write/,
     { inventoryOf: (evidence) => real.inventoryOf({ ...evidence, possibleHolders: [] }) },
   ],
@@ -198,18 +198,24 @@ test.each<Variant>([
     /lost write/,
     { chooseAtStart: (evidence, { epoch }, version) => real.chooseAtStart(evidence, { epoch }, version) },
   ],
-  ['a restored Volume that ignores later epochs', 'disasters', 4, /no convergence/, { withDiskEpoch: () => undefined }],
+  [
+    'a restored Volume that ignores later epochs',
+    'disasters',
+    24,
+    /no convergence/,
+    { withDiskEpoch: () => undefined },
+  ],
   [
     'a restore that takes an unread copy for empty',
     'disasters',
-    16,
+    147,
     /lost write/,
     { inventoryOf: (evidence) => real.inventoryOf(evidence).filter(({ state }) => state !== 'unread') },
   ],
   [
     'a damaged successor',
     'disasters',
-    74,
+    215,
     /dropped version/,
     {
       inventoryOf: (evidence) =>
@@ -219,7 +225,7 @@ test.each<Variant>([
   [
     'a confirmation that skips no epochs',
     'disasters',
-    30,
+    437,
     /overturned/,
     {
       confirmPrimary: (state) => ({
@@ -269,7 +275,7 @@ test.each<Variant>([
   [
     'a failover that trusts the lag of a copy that was away',
     'disasters',
-    160,
+    170,
     /maxLoss|estimate/,
     misinformed(
       () => ({}),
@@ -279,7 +285,7 @@ test.each<Variant>([
   [
     "a failover that trusts the date of a former primary's version",
     'mild',
-    17,
+    385,
     /maxLoss|estimate/,
     misinformed(({ reports, status: { epoch } }) => ({
       reports: reports.map((one) => ({ ...one, newest: one.newest && { ...one.newest, epoch, isDiverged: false } })),

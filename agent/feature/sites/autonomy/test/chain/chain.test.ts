@@ -33,10 +33,9 @@ const rare = new Set([
     'mirror-primary-disk-error',
     'mirror-leave-without-quorum',
     'mirror-split-brain',
-    'mirror-primary-rolled-back',
   ]),
 )
-rare.add('large-pulled-cable').add('large-two-voters-die')
+rare.add('large-pulled-cable').add('large-two-voters-die').add('mirror-port-closed')
 const quick = scenes.keys().filter((name) => !rare.has(name.split('/')[0]!))
 
 /** Each of these scenes in one mode. chain.long.ts runs all scenes in all modes. */
