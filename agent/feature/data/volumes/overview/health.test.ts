@@ -129,6 +129,11 @@ test.each<[string, Partial<VolumeState>, RegExp]>([
   expect(warning?.remedy).toMatch(remedy)
 })
 
+test('a dead primary with a current mirror is not said to cost a loss', () => {
+  const volume = withOwner(protectedWith({ mirror, primary: 'dead' }), { site: 'shop', generation: 1, version: 1 })
+  expect(volumeWarnings(volume, [], nodeOf)[0]?.remedy).toContain('promote shop/data, which loses nothing')
+})
+
 test('a protected volume with only a copy is not in sync', () => {
   const samples = volumeMetrics([protectedWith({})], [primary])
   expect(samples.find(({ name }) => name === 'skein_volume_mirror_in_sync')?.value).toBe(0)
