@@ -172,7 +172,8 @@ export abstract class HeldState implements HeldVolume {
     return this.#mutex.run('depose', async () => {
       if (this.role === 'primary') return
       this.servedEpoch = undefined
-      if (this.hooks && this.record?.isLayered && this.image.isMounted) await this.layer?.abort()
+      // Also before the image is mounted, because the mount itself may be waiting for the mirror.
+      if (this.hooks) await this.layer?.abort()
       await this.killUsers()
     })
   }

@@ -14,7 +14,8 @@ export async function lead(held: HeldState): Promise<number | undefined> {
   const isMirror = layer && modeOf(held.volume) === 'mirrored'
   if (isMirror) await checkStart(held)
   await layer?.lead()
-  if (isMirror && held.seal) return undefined
+  // A seal ends with the role, so a handover that has just been completed must not lead to a mount.
+  if (held.role !== 'primary' || (isMirror && held.seal)) return undefined
   const device = await layer?.attach()
   // A mirror got its filesystem from the other node.
   if (layer && populated) await image.note({ isFormatted: true })

@@ -5,6 +5,7 @@ import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
 import { loopsBelow } from '../image/loop.ts'
 import { publishedFreeBytes } from './decisions.ts'
+import type { BlockLayer } from './plugin.ts'
 import { HolderScene } from './test/holder-scene.ts'
 
 setDefaultTimeout(60_000)
@@ -227,4 +228,19 @@ test('a retiring node that has become a copy again before its update returns kee
   scene.others.b = { primaryEpoch: 1 }
   await runWith({ primary: 'b', copies: [], retiring: ['a'] })
   expect([scene.state.copies, image()?.directory]).toEqual([['a'], directory])
+})
+
+test('a primary that is replaced while its image is not mounted closes its mirror, and mounts nothing', async () => {
+  const mirror = { peer: 'b', state: 'current', fencings: 0 } as const
+  const calls: string[] = []
+  const layer: Partial<BlockLayer> = {
+    lead: async () => void scene.store({ epoch: 2, primary: 'b', copies: [], mirror: { ...mirror, peer: 'a' } }),
+    attach: async () => String(calls.push('attach')),
+    abort: async () => void calls.push('abort'),
+    follow: async () => {},
+    down: async () => {},
+  }
+  scene.hooks.layer = layer as BlockLayer
+  await runWith({ populated: false, copies: [], mirror }, { mode: 'mirrored' })
+  expect(new Set(calls)).toEqual(new Set(['abort']))
 })

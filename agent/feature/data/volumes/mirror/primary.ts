@@ -25,8 +25,9 @@ export class Primary {
   /** Opens the closed image, or passes the volume on and throws. */
   async open(): Promise<void> {
     const { side } = this
-    const { state, note, header } = side
     const obstacle = await side.node.obstacle()
+    const { state, note, header } = side
+    if (side.held.role !== 'primary') throw new Error("this node's role has changed")
     if (obstacle || !isFit(state, header!, note)) {
       const problem = `the mirror on node ${side.node.name} ${obstacle ? `cannot run (${obstacle})` : 'may lack acknowledged writes'}`
       if (await this.#decline(state, problem)) throw new Error('the volume has a new primary')

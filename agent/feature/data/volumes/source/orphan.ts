@@ -36,6 +36,8 @@ export async function orphanData(
     await holder.releaseOrphan(image)
     if (!(await isCompleteMirror(image)))
       throw new Error(`the image ${volume} is a partly resynchronized mirror: use the image on another node`)
+    // It has no version to compare, so it must not join its volume as a forgotten holder.
+    await image.note({ uncheckedEpoch: undefined })
     await makePlain(holder.images, image)
     await image.note({ notes: { mirror: undefined } })
   }
