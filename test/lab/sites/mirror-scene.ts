@@ -1,12 +1,14 @@
 /** A pod with two protected volumes loses no acknowledged write, whichever process or cable fails. */
 import assert from 'node:assert/strict'
+import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
 import type { ReplicatedVolume } from '../../../api/object/volume-kind.ts'
+import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { killMirror, mirrorPid } from '../faults/server.ts'
 import { manifest } from '../script-pod.ts'
 import type { Server } from '../server.ts'
 import { isServing, type Shop } from './shop.ts'
 import { hasCurrentMirror } from './till.ts'
-import { WriterClient, writerNodePort, writerObjects, writerPort, writerPvcs } from './two-volume-writer.ts'
+import { WriterClient, writerNodePort, writerObjects, writerPort } from './two-volume-writer.ts'
 
 interface Cast {
   primary: Server
@@ -23,24 +25,23 @@ async function untilMirrored(shop: Shop, server: Server): Promise<Cast> {
   const { servers } = shop.cluster
   let cast!: Cast
   await shop.until('both volumes have a current mirror', async () => {
-    const summaries = []
-    for (const pvc of writerPvcs)
-      summaries.push(JSON.parse(await server.ask('volumes', 'describe', `retail/${pvc}`, '-o', 'json')))
-    if (!summaries.every(hasCurrentMirror)) return false
-    const volumes = JSON.parse(
-      await server.kubectl(['get', 'volumes', ...summaries.map(({ name }) => name), '-o', 'json']),
+    await Bun.sleep(1000)
+    const listed: VolumeSummary[] = JSON.parse(await server.ask('volumes', 'list', '-o', 'json')).summaries
+    if (listed.filter((volume) => volume.namespace === 'retail' && hasCurrentMirror(volume)).length < 2) return false
+    const { items } = JSON.parse(await server.kubectl(['-n', 'retail', 'get', 'pods,volumes', '-o', 'json']))
+    const [pod, ...volumes] = items as [Pod, ...ReplicatedVolume[]]
+    const [left, right] = volumes.flatMap(({ spec, status }) =>
+      spec.claim.namespace === 'retail' ? status.mirror! : [],
     )
-    const [left, right] = (volumes.items as ReplicatedVolume[]).map(({ status }) => status.mirror!)
     assert.equal(left!.peer, right!.peer)
-    const [pod] = JSON.parse(await server.kubectl(['-n', 'retail', 'get', 'pods', '-o', 'json'])).items
     const named = (name: string): Server => servers.find((one) => one.name === name)!
-    const [primary, standby] = [named(pod.spec.nodeName), named(left!.peer)]
+    const [primary, standby] = [named(pod.spec!.nodeName!), named(left!.peer)]
     cast = {
       primary,
       standby,
       bystander: servers.find((one) => one !== primary && one !== standby)!,
-      podAddress: pod.status.podIP,
-      history: `${pod.status.containerStatuses[0].containerID} ${left!.fencings} ${right!.fencings}`,
+      podAddress: pod.status!.podIP!,
+      history: `${pod.status!.containerStatuses![0]!.containerID} ${left!.fencings} ${right!.fencings}`,
     }
     return isServing(pod) && primary !== standby
   })

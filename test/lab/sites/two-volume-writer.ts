@@ -3,7 +3,7 @@ import type { Host } from '../host.ts'
 import { claim, claimed } from '../script-pod.ts'
 import { until } from '../until.ts'
 
-export const writerPvcs = ['left', 'right']
+const writerPvcs = ['left', 'right']
 export const writerPort = 8080
 export const writerNodePort = 30081
 
@@ -90,7 +90,7 @@ export class WriterClient implements AsyncDisposable {
   }
 
   async #write(): Promise<void> {
-    for (; this.#isOpen; await Bun.sleep(200)) {
+    for (; this.#isOpen; await Bun.sleep(300)) {
       const [number, sentMs] = [nextNumber++, performance.now()]
       if ((await this.#get(`cgi-bin/write?${number}`).catch(String)) === 'ok')
         this.acknowledged.push({ number, sentMs })
