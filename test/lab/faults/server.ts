@@ -100,11 +100,3 @@ export async function bootWithoutDataDisk(server: Server): Promise<Repair> {
   if (server instanceof RealServer) await server.boot('systemd.mask=skein.service')
   return () => server.powerOff()
 }
-
-/** As after a kernel update that lacks the module. If it is loaded, it stays so until the next boot. The repair needs a running host. */
-export async function removeModule({ machine }: RealServer, name: string): Promise<Repair> {
-  const path = await machine.output(`modinfo --filename ${name}`)
-  const move = (from: string, to: string): Promise<string> => machine.output(`mv ${from} ${to} && depmod && sync`)
-  await move(path, `/root/${name}.removed`)
-  return () => move(`/root/${name}.removed`, path)
-}
