@@ -153,7 +153,6 @@ export class Volume<Host extends Server = Server> {
     )
     if (sums[0] !== sums[1]) throw new Error('the images differ after a resync')
     await this.startWorkloads()
-    await this.untilProgress()
   }
 
   #mountCommand(device: string): string {
