@@ -114,3 +114,11 @@ test('reads format 1, and leaves an image of a later format alone', async () => 
   expect(await messageOf(images.mounted('b', { sizeBytes: 2 ** 50 }))).toContain('free some disk space')
   expect(readdirSync(images.directory)).toEqual(['pvc-1.1'])
 })
+
+test("reads format 2 with its mirror's note", async () => {
+  const folder = join(images.directory, 'pvc-2.1')
+  cpSync(join(import.meta.dir, 'test/format-2'), folder, { recursive: true })
+  writeFileSync(join(folder, 'image'), '')
+  const { record } = (await images.reopen()).get('pvc-2')!
+  expect(record).toMatchObject({ isLayered: true, notes: { mirror: { peer: 'b', forced: { epoch: 3, count: 1 } } } })
+})
