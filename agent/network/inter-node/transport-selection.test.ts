@@ -165,8 +165,14 @@ describe('the choice', () => {
 
     test('where no way answers probes, they say nothing', () => {
       const choice = new TransportSelector(0)
+      expect(kinds(choice, 0, 90_000, []).at(-1)).toBe('vxlan')
+      expect(new Set(kinds(choice, 90_000, 900_000, []))).toEqual(new Set(['vxlan']))
+    })
+
+    test('a peer that was too busy to answer on any way is not left on a way that carries nothing', () => {
+      const choice = new TransportSelector(0)
       expect(kinds(choice, 0, 10_000, []).at(-1)).toBe('vxlan')
-      expect(new Set(kinds(choice, 10_000, 60_000, []))).toEqual(new Set(['vxlan']))
+      expect(kinds(choice, 10_000, 25_000, ['tunnel']).at(-1)).toBe('tunnel')
     })
   })
 

@@ -95,6 +95,8 @@ const trustedMs = 60_000
  */
 const [firstProbeMs, silenceMs] = [1500, 500]
 const barredBackoff = { firstMs: 10_000, maxMs: 320_000 }
+/** A busy peer can also lose the probes on every transport, so that verdict is tested again after these pauses before it stays. */
+const retestAfterMs = [10_000, 30_000]
 
 /**
  * Selects the transport to one peer: the best one that both sides offer. A transport is offered after it has worked for
@@ -111,7 +113,7 @@ export class TransportSelector {
   #carriedMs = 0
   readonly #blockedUntil = new Map<TransportKind, number>()
   /** Set when probes get no reply on any transport, so that their loss says nothing about the selected one. */
-  #ignoresProbes = false
+  #ignored: { untilMs: number; count: number } | undefined
   /** The selected transport, as it was when it last worked. */
   #transport: PodTransport | undefined
 
@@ -127,7 +129,7 @@ export class TransportSelector {
     this.#offered = []
     this.#kind = undefined
     this.#transport = undefined
-    this.#ignoresProbes = false
+    this.#ignored = undefined
   }
 
   /**
@@ -195,16 +197,17 @@ export class TransportSelector {
   #judge(seen: ReadonlyMap<TransportKind, PodTransport>, isCarrying: boolean, nowMs: number): void {
     if (isCarrying) {
       this.#carriedMs = nowMs
-      this.#ignoresProbes = false
+      this.#ignored = undefined
     }
     const kind = this.#kind
-    if (kind === undefined || isCarrying || this.#ignoresProbes || !seen.has(kind)) return
+    const { untilMs = Number.NEGATIVE_INFINITY, count = 0 } = this.#ignored ?? {}
+    if (kind === undefined || isCarrying || nowMs < untilMs || !seen.has(kind)) return
     if (nowMs - Math.max(this.#kindSince + firstProbeMs, this.#carriedMs) <= silenceMs) return
     if (kind === 'route' || kind === 'vxlan') {
       this.#blockedUntil.set(kind, nowMs + backoffMs(barredBackoff, (this.#failures.get(kind) ?? 0) + 1))
       return
     }
-    this.#ignoresProbes = true
+    this.#ignored = { untilMs: nowMs + (retestAfterMs[count] ?? Number.POSITIVE_INFINITY), count: count + 1 }
     this.#blockedUntil.clear()
   }
 
