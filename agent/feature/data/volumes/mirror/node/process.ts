@@ -17,7 +17,10 @@ import { loadFuse } from '../host.ts'
 const processName = 'skein-mirror'
 const dialEveryMs = 50
 const probeEveryMs = 10_000
-/** A process that is silent for this long hangs. Killing it restarts the pods of every mirrored volume, so a slow disk must not suffice. */
+/**
+ * A process that is silent for this long hangs. Killing it restarts the pods of every mirrored volume, so a slow disk must not
+ * suffice. The time is counted in steps of at most `probeEveryMs`, so that a pause of the agent itself does not use it up.
+ */
 const silenceMs = 60_000
 
 /** In memory, so that a boot forgets it. */
@@ -86,9 +89,12 @@ export class MirrorProcess {
 
   /** Waits for a process that is starting or being upgraded, because an absent volume makes its pods restart. */
   async #dial(): Promise<MirrorControl | undefined> {
-    for (const endMs = performance.now() + silenceMs; performance.now() < endMs; await Bun.sleep(dialEveryMs)) {
+    for (let silentMs = 0; silentMs < silenceMs;) {
+      const startMs = performance.now()
       const control = await connectMirror(socketIn(this.directory)).catch(() => undefined)
       if (control || !existsSync(this.directory) || mirrorProcessesOf(this.directory).length === 0) return control
+      await Bun.sleep(dialEveryMs)
+      silentMs += Math.min(probeEveryMs, performance.now() - startMs)
     }
     throw this.#kill()
   }
@@ -140,8 +146,11 @@ export class MirrorProcess {
     return probeEveryMs
   }
 
-  #unlessHung<T>(response: Promise<T>): Promise<T> {
-    return within(silenceMs, response, () => this.#kill())
+  async #unlessHung<T>(response: Promise<T>): Promise<T> {
+    const ended = succeeds(response)
+    for (let silentMs = 0; silentMs < silenceMs; silentMs += probeEveryMs)
+      if (await succeeds(within(probeEveryMs, ended, () => new Error('late')))) return response
+    throw this.#kill()
   }
 
   /** Its volumes then return errors, and are mounted again. */
