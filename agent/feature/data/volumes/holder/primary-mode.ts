@@ -2,11 +2,9 @@
 import { trustsPeer } from '../decision/mode.ts'
 import { withOutdatedMirror } from '../decision/primary-change.ts'
 import type { HeldState } from './held-state.ts'
+import { maxGraceMs, survivesRestart } from './pod-restart.ts'
 import { lead } from './primary-steps.ts'
 import { publishReadiness } from './replica-mode.ts'
-
-/** The holder does nothing else while the pods stop. */
-const maxGraceMs = 300_000
 
 export class PrimaryMode {
   /** The mirror is added as soon as no pod uses the volume. */
@@ -51,8 +49,7 @@ export class PrimaryMode {
     if (!held.isPrimary || status.handover) return
     const hasNeighbour = status.mirror !== undefined || status.copies.length > 0
     const pods = held.users().map(({ pod }) => pod)
-    // A Job's pod would fail instead of restarting.
-    const mayRestart = pods.length > 0 && pods.every(({ spec }) => (spec?.restartPolicy ?? 'Always') === 'Always')
+    const mayRestart = pods.length > 0 && pods.every(survivesRestart)
     if (this.#isDue && hasNeighbour && mayRestart && !this.#hasRestartedPods) return this.#restartPods()
     const obstacle = this.#failure ? 'failed' : this.#isDue && !mayRestart ? 'in-use' : undefined
     if (spec.prefersMirror) await publishReadiness(held, held.layer ? 'ready' : obstacle)

@@ -2,13 +2,11 @@ import { rm } from 'node:fs/promises'
 import type { Header } from '../../../../../../mesh/mirror/header.ts'
 import { isOnTrial } from '../../../../../framework/release.ts'
 import type { HolderContext } from '../../holder/plugin.ts'
+import { maxGraceMs, survivesRestart } from '../../holder/pod-restart.ts'
 import { MirrorLayer } from '../layer.ts'
 import { mayStay, mustFence } from './decisions.ts'
 import { DrbdDevice, type DrbdStatus, releaseHost, removePortGuard } from './device.ts'
 import { type DrbdNote, drbdNoteOf, metadataFileOf, readImageState } from './stored-state.ts'
-
-/** The holder does nothing else while the pods stop. */
-const maxGraceMs = 300_000
 
 /** Uses the DRBD device for as long as it may stay. Then it converts the image, and is an ordinary layer from there on. */
 export class DrbdLayer extends MirrorLayer {
@@ -55,8 +53,7 @@ export class DrbdLayer extends MirrorLayer {
     const { drbd, side } = this
     if (!drbd || this.#isLeaving || drbd.isPrimary !== (side.held.role === 'primary')) return false
     if (isOnTrial) return true
-    // A Job's pod would fail instead of restarting.
-    const mayRestart = side.held.users().every(({ pod }) => (pod.spec?.restartPolicy ?? 'Always') === 'Always')
+    const mayRestart = side.held.users().every(({ pod }) => survivesRestart(pod))
     // The standby stays current until its primary has left.
     return this.isHealthy && !(drbd.isPrimary && this.context.canMirror() && mayRestart)
   }
