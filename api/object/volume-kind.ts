@@ -35,6 +35,8 @@ export type VolumeSource =
 export interface VolumeSpec {
   /** Never changes. `modeOf` gives the mode in effect. */
   mode: VolumeMode
+  /** Never changes. Absent means btrfs, which release 0.6.0 used. */
+  filesystem?: 'ext4'
   /** Of a `copied` volume: a mirror takes the place of its first copy as soon as the servers allow it, and then stays. */
   prefersMirror?: boolean
   /** The PVC asked for access from several nodes when the volume was created. */
@@ -224,10 +226,13 @@ export function holdersOf({ primary, mirror, copies }: VolumeState): string[] {
   return [primary, ...(mirror ? [mirror.peer] : []), ...copies]
 }
 
-/** The disk space that one holder allocates: the size, a quarter for snapshots, and the filesystem's metadata. */
-export function imageBytesFor(sizeBytes: number): number {
-  const mebibyte = 2 ** 20
-  return (Math.ceil((sizeBytes * 1.25) / mebibyte) + 256) * mebibyte
+/**
+ * The length of one holder's image. An ext4 image is sparse, and has room for a journal even if the PVC is tiny. A btrfs image is
+ * allocated in full, with a quarter for snapshots and the filesystem's metadata.
+ */
+export function imageBytesFor({ sizeBytes, filesystem }: Pick<VolumeSpec, 'sizeBytes' | 'filesystem'>): number {
+  const mebibytes = sizeBytes / 2 ** 20
+  return (filesystem ? Math.max(16, Math.ceil(mebibytes)) : Math.ceil(mebibytes * 1.25) + 256) * 2 ** 20
 }
 
 /** The built-in StorageClass with a replica and automatic failover. It is the default in bound namespaces. */

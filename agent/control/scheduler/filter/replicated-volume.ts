@@ -150,7 +150,7 @@ export function foldersOn(
 }
 
 const bytesFor = (images: readonly Pick<VolumeSpec, 'sizeBytes'>[]): number =>
-  images.reduce((sum, { sizeBytes }) => sum + imageBytesFor(sizeBytes), 0)
+  images.reduce((sum, image) => sum + imageBytesFor(image), 0)
 
 export function roomRejection(
   node: Node,

@@ -46,6 +46,7 @@ const spec = object(
     policy,
   },
   {
+    filesystem: oneOf('ext4'),
     source: object('The first content.', { kind: name }),
     origin: object('What an undelete restores.', {}),
     prefersMirror: flag('A mirror takes the place of the first copy as soon as the servers allow it.'),

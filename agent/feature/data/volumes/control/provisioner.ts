@@ -124,7 +124,7 @@ function explainWait(request: Request): number | undefined {
   if (!site || mayBecomeFolder(claim) || !isSupportKnown(view, site)) return undefined
   const { spec } = volumeFor(claim, storageClass, '', '')
   const able = [...view.nodes().values()].filter((node) => node.site === site && node.modes.includes(spec.mode))
-  const [neededBytes, freeBytes] = [imageBytesFor(spec.sizeBytes), Math.max(...able.map((node) => node.freeBytes))]
+  const [neededBytes, freeBytes] = [imageBytesFor(spec), Math.max(...able.map((node) => node.freeBytes))]
   if (neededBytes <= freeBytes) return undefined
   const problem =
     able.length === 0
@@ -198,7 +198,7 @@ async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<s
   const { [selectedNodeAnnotation]: selected, ...annotations } = claim.metadata?.annotations ?? {}
   const boundSite = boundSiteOf(view.context.informers.of(namespaces).get(spec.claim.namespace))
   const isInSite = ({ site }: NodeFacts): boolean => boundSite === undefined || site === boundSite
-  const needs = `The volume needs a ready node${boundSite ? ` in site ${boundSite}` : ''} that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec.sizeBytes))} free`
+  const needs = `The volume needs a ready node${boundSite ? ` in site ${boundSite}` : ''} that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec))} free`
   if (selected) {
     const node = facts.get(selected)
     if (node && isInSite(node) && canHold(node, spec)) return selected

@@ -99,8 +99,7 @@ export class VolumeView {
     if (forVolume === undefined) return all
     for (const { metadata, spec, status } of this.volumes.list()) {
       if (!status.provisioning || status.trashedAt || metadata?.name === forVolume) continue
-      for (const node of holdersOf(status).flatMap((name) => all.get(name) ?? []))
-        node.freeBytes -= imageBytesFor(spec.sizeBytes)
+      for (const node of holdersOf(status).flatMap((name) => all.get(name) ?? [])) node.freeBytes -= imageBytesFor(spec)
     }
     return all
   }

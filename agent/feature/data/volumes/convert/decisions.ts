@@ -28,7 +28,7 @@ export function checkFit(usedBytes: number, sizeBytes: number): void {
  */
 export function defaultSize(requestedBytes: number, usedBytes: number, freeBytes: readonly number[]): number {
   const wantedBytes = Math.ceil((2 * usedBytes) / 2 ** 20) * 2 ** 20
-  const placesFor = (sizeBytes: number) => freeBytes.filter((free) => free >= imageBytesFor(sizeBytes)).length
+  const placesFor = (sizeBytes: number) => freeBytes.filter((free) => free >= imageBytesFor({ sizeBytes })).length
   if (2 * usedBytes <= requestedBytes) return requestedBytes
   const mustGrow = usedBytes > requestedBytes * maxFill
   return mustGrow || placesFor(wantedBytes) === placesFor(requestedBytes) ? wantedBytes : requestedBytes

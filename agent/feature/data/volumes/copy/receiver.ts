@@ -109,7 +109,7 @@ export class Receiver {
     // The space of deleted snapshots is freed in the background.
     if (this.failures > 0) await runBtrfs(holder.images, 'filesystem', 'sync', image.incomingPath)
     if (version && !parent && !(await this.#fitsBeside(header))) {
-      const neededBytes = imageBytesFor(image.record.sizeBytes)
+      const neededBytes = imageBytesFor(image.record)
       if (!(await this.#hostHasRoom(neededBytes))) {
         throw new Error(
           `${holder.nodeName} needs ${neededBytes / 2 ** 20} MiB for a full copy beside the old one: free some disk space`,

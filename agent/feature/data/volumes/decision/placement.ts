@@ -27,7 +27,7 @@ export interface PlacementOptions {
 
 /** Whether a new image can be placed on the node. */
 export function canHold(node: NodeFacts, { mode, sizeBytes }: Needs): boolean {
-  return node.health === 'ready' && node.modes.includes(mode) && node.freeBytes >= imageBytesFor(sizeBytes)
+  return node.health === 'ready' && node.modes.includes(mode) && node.freeBytes >= imageBytesFor({ sizeBytes })
 }
 
 /** The primary of a volume for which no pod waits: the node with most room, among those with a neighbour if possible. */

@@ -49,7 +49,7 @@ export class ProtectionPlanner {
     const node = this.#nodes.get(primary)
     if (!node) return { refusal: `its node is not a full peer of the site` }
     if (!canHold(node, volume.spec)) return { refusal: `${primary} must ${requirements(volume)}` }
-    node.freeBytes -= imageBytesFor(volume.spec.sizeBytes)
+    node.freeBytes -= imageBytesFor(volume.spec)
     return this.#replicated(volume)
   }
 
@@ -74,7 +74,7 @@ export class ProtectionPlanner {
     if (!('refusal' in planned) && planned.status.mirror) return planned
     return {
       code: 'no-room',
-      reason: `the server with its copy must support mirrors (see skein check), and have ${sizeText(imageBytesFor(volume.spec.sizeBytes))} free`,
+      reason: `the server with its copy must support mirrors (see skein check), and have ${sizeText(imageBytesFor(volume.spec))} free`,
     }
   }
 
@@ -86,7 +86,7 @@ export class ProtectionPlanner {
       (modeOf({ spec, status }) === 'mirrored' ? status.mirror?.peer : status.copies[0]) ?? '',
     )
     if (!replica) return { refusal: `a second server of the site must ${requirements(volume)}` }
-    if (!holdersOf(volume.status).includes(replica.name)) replica.freeBytes -= imageBytesFor(spec.sizeBytes)
+    if (!holdersOf(volume.status).includes(replica.name)) replica.freeBytes -= imageBytesFor(spec)
     const { epoch } = status
     const holder = { volume: nameOf(volume), node: replica.name, epoch, capacityBytes: spec.sizeBytes }
     const report: HolderReport = status.mirror
@@ -102,4 +102,4 @@ export class ProtectionPlanner {
 }
 
 const requirements = ({ spec }: ReplicatedVolume): string =>
-  `be ready, support ${spec.mode} volumes (see skein check), and have ${sizeText(imageBytesFor(spec.sizeBytes))} free`
+  `be ready, support ${spec.mode} volumes (see skein check), and have ${sizeText(imageBytesFor(spec))} free`

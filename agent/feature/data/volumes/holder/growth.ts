@@ -12,7 +12,7 @@ export async function allocate(held: HeldState): Promise<boolean> {
     held.event('Normal', 'Resizing', `Waiting for the copy on node ${first} to grow first.`)
     return false
   }
-  await makeRoom(held, imageBytesFor(spec.sizeBytes) - (await held.image.diskUsage()).allocatedBytes)
+  await makeRoom(held, imageBytesFor(spec) - (await held.image.diskUsage()).allocatedBytes)
   await held.image.allocate(spec.sizeBytes)
   // The next run passes the new size to the mirror and the filesystem.
   held.wake()

@@ -78,7 +78,7 @@ export async function provideImage(held: HeldState): Promise<void> {
   if (role === 'primary' && status.populated) throw missingData(held)
   const { mode, claim, sizeBytes } = spec
   const isNewMirror = (mode === 'copied' && role === 'mirror') || undefined
-  await makeRoom(held, imageBytesFor(sizeBytes))
+  await makeRoom(held, imageBytesFor({ sizeBytes }))
   await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered, isNewMirror })
   held.startHooks()
 }

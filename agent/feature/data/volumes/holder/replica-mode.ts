@@ -38,5 +38,5 @@ async function readinessOf(held: HeldState): Promise<MirrorReadiness | undefined
   // A former primary learns only from its successor whether its last writes must be kept.
   if (held.record?.uncheckedEpoch !== undefined || held.hooks?.some((hooks) => hooks.mayRetire?.() === false))
     return undefined
-  return (held.parts.freeBytes?.() ?? Infinity) < imageBytesFor(held.volume.spec.sizeBytes) ? 'no-room' : 'ready'
+  return (held.parts.freeBytes?.() ?? Infinity) < imageBytesFor(held.volume.spec) ? 'no-room' : 'ready'
 }

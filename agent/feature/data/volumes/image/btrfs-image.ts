@@ -50,7 +50,7 @@ export class BtrfsImage extends ImageFile implements Image {
 
   async resize(sizeBytes: number): Promise<boolean> {
     const sectors = Number(await readFile(`/sys/class/block/${basename(this.device!)}/size`, 'utf8'))
-    if (sectors * 512 < imageBytesFor(sizeBytes)) return false
+    if (sectors * 512 < imageBytesFor({ sizeBytes })) return false
     await this.#btrfs('filesystem', 'resize', 'max', this.top)
     if (this.#hasData) this.#qgroup = await limitSize(this.#btrfs, this.device!, this.dataPath, sizeBytes)
     await this.#sync()

@@ -82,7 +82,7 @@ export class ImageFile {
       // A deleted file would be created again, empty.
       const fault = this.fault()
       if (fault) throw new Error(fault)
-      await allocateFile(imageFileIn(this.directory), imageBytesFor(sizeBytes))
+      await allocateFile(imageFileIn(this.directory), imageBytesFor({ sizeBytes }))
       if (!this.record.isLayered) this.#loop = await attachLoop(imageFileIn(this.directory))
       await this.note({ sizeBytes })
     })

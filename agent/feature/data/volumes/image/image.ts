@@ -10,6 +10,7 @@ export interface ImageRecord {
   format: 1 | 2
   volume: string
   mode: VolumeMode
+  filesystem?: VolumeSpec['filesystem']
   claim: VolumeSpec['claim']
   /** The claim's size, for which the file is allocated. */
   sizeBytes: number

@@ -34,7 +34,9 @@ test('a full volume can be snapshotted, emptied and grown, and stays allocated',
   await image.resize(64 * mib)
   await fill()
   await succeeds(runDiskProgram(['fstrim', image.dataPath]))
-  expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(imageBytesFor(64 * mib))
+  expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(
+    imageBytesFor({ sizeBytes: 64 * mib }),
+  )
 }, 60_000)
 
 test('a new subPath in a volume that is over its limit says that the volume is full', async () => {

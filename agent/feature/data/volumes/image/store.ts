@@ -142,7 +142,7 @@ export class DiskImageStore implements ImageStore {
     const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs, this.isOnOwnDisk)
     try {
       await writeRecord(folder, image.record)
-      await allocateFile(imageFileIn(folder), imageBytesFor(record.sizeBytes))
+      await allocateFile(imageFileIn(folder), imageBytesFor(record))
       for (const parent of [this.own.path, dirname(this.own.path)]) await syncDirectory(parent)
       await fill(image)
       await image.note({ isUnfinished: undefined })

@@ -79,7 +79,7 @@ export class MirrorLayer implements BlockLayer {
     const isSettled = (): boolean => side.status?.isServing !== false || side.held.role !== 'primary'
     if (!image.isMounted) await side.until(isSettled, servingMs)
     if (!side.status?.isServing && !image.isMounted) throw new Error('waiting for the mirror to connect, or for quorum')
-    const sizeBytes = imageBytesFor(image.record.sizeBytes)
+    const sizeBytes = imageBytesFor(image.record)
     if (this.#device?.sizeBytes === sizeBytes) return this.#device.path
     // Not under the lock, because it waits for the standby as a flush does.
     if (side.header!.geometry.sizeBytes < sizeBytes) await side.request('grow', { sizeBytes })

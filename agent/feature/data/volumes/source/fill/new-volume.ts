@@ -64,7 +64,7 @@ export async function checkSupport(
   )
   const { modes, freeBytes } = volumeSupportOf(node ?? {})
   if (!modes.includes(mode)) throw new Error(`${nodeName} cannot hold ${mode} volumes: run skein check there`)
-  const neededBytes = imageBytesFor(sizeBytes)
+  const neededBytes = imageBytesFor({ sizeBytes })
   if (freeBytes < neededBytes)
     throw new Error(
       `the volume needs ${sizeText(neededBytes)} on ${nodeName}, which has room for ${sizeText(freeBytes)}: free some disk space`,

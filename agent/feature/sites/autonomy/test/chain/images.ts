@@ -23,7 +23,7 @@ export class MemoryImage implements Partial<Image> {
     public record: ImageRecord,
     private readonly server: Server,
   ) {
-    this.mirror.fileBytes = imageBytesFor(record.sizeBytes)
+    this.mirror.fileBytes = imageBytesFor(record)
   }
 
   /** The writable subvolume. It is the same with and without a mirror. */
@@ -73,7 +73,7 @@ export class MemoryImage implements Partial<Image> {
   }
 
   allocate(sizeBytes: number): Promise<void> {
-    this.mirror.fileBytes = imageBytesFor(sizeBytes)
+    this.mirror.fileBytes = imageBytesFor({ sizeBytes })
     return this.note({ sizeBytes })
   }
 
@@ -87,7 +87,7 @@ export class MemoryImage implements Partial<Image> {
   fault = () => undefined
   close = () => this.unmount()
   reserve = () => this.note({ isShelved: undefined })
-  resize = async (sizeBytes: number) => !this.record.isLayered || this.deviceBytes >= imageBytesFor(sizeBytes)
+  resize = async (sizeBytes: number) => !this.record.isLayered || this.deviceBytes >= imageBytesFor({ sizeBytes })
   snapshots = async () => []
   usage = async () => ({ usedBytes: 0, freeBytes: this.record.sizeBytes })
   diskUsage = async () => ({ fileBytes: this.mirror.fileBytes, allocatedBytes: this.mirror.fileBytes })

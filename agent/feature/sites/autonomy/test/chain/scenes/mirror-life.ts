@@ -45,7 +45,9 @@ const expectGrown = (shop: Shop): Promise<void> =>
     'both images and the filesystem grow',
     () =>
       shop.volume!.status.capacityBytes === 2 ** 31 &&
-      shop.servers.every(({ mirror }) => mirror.status?.header.geometry.sizeBytes === imageBytesFor(2 ** 31)),
+      shop.servers.every(
+        ({ mirror }) => mirror.status?.header.geometry.sizeBytes === imageBytesFor({ sizeBytes: 2 ** 31 }),
+      ),
   )
 
 async function trash(shop: Shop): Promise<void> {
