@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { birdArchive } from '../../agent/payload/bird-program.ts'
-import { btrfsArchive } from '../../agent/payload/btrfs-programs.ts'
+import { filesystemArchive } from '../../agent/payload/filesystem-programs.ts'
 import { manifestPath, type PayloadManifest, type PayloadPackage } from '../../agent/payload/manifest.ts'
 import { proxyArchive } from '../../agent/payload/proxy-program.ts'
 import { resticArchive } from '../../agent/payload/restic-program.ts'
@@ -16,10 +16,10 @@ import { withOlderGlibc } from './older-glibc.ts'
 import {
   birdPins,
   birdSharedPins,
-  btrfsPins,
-  btrfsSharedPins,
   debianNames,
   fileServerPins,
+  filesystemPins,
+  filesystemSharedPins,
   type PackagePin,
   payloadPackages,
   proxyPins,
@@ -93,9 +93,13 @@ function payloadFiles(packages: PayloadSource[], target: Target): PackedFile[] {
   })
   return [
     ...runtime.flatMap(({ files }) => files).map(forOlderGlibc),
-    { path: btrfsArchive, mode: 0o644, content: packUnchanged([...btrfsPins, ...btrfsSharedPins], packages, target) },
+    {
+      path: filesystemArchive,
+      mode: 0o644,
+      content: packUnchanged([...filesystemPins, ...filesystemSharedPins], packages, target),
+    },
     { path: birdArchive, mode: 0o644, content: packUnchanged([...birdPins, ...birdSharedPins], packages, target) },
-    ...[...btrfsPins, ...birdPins, ...fileServerPins].map((pin) => extract(pin, packages, target).licence),
+    ...[...filesystemPins, ...birdPins, ...fileServerPins].map((pin) => extract(pin, packages, target).licence),
     { path: proxyArchive, mode: 0o644, content: Bun.zstdCompressSync(proxyTar, { level: nestedLevel(packages) }) },
     ...resticFiles(packages),
     ...[...runtime, ...proxy].map(({ licence }) => licence),

@@ -106,8 +106,21 @@ export const proxyPins: readonly PackagePin[] = [
   trixieLibrary('gcc-14-base', gccLicence),
 ]
 
-/** btrfs-progs for volume images. Their archive also gets the loader and the libraries of `btrfsSharedPins`. */
-export const btrfsPins: readonly PackagePin[] = [
+/** e2fsprogs and btrfs-progs for volume images. Their archive also gets `filesystemSharedPins`. */
+export const filesystemPins: readonly PackagePin[] = [
+  {
+    name: 'e2fsprogs',
+    suite: 'trixie',
+    licence: 'GPL-2.0-only',
+    files: {
+      'bin/mke2fs': 'usr/sbin/mke2fs',
+      'bin/resize2fs': 'usr/sbin/resize2fs',
+      'bin/e2fsck': 'usr/sbin/e2fsck',
+      'mke2fs.conf': 'etc/mke2fs.conf',
+    },
+  },
+  trixieLibrary('libext2fs2t64', 'LGPL-2.0-only', 'libext2fs.so.2', 'libe2p.so.2'),
+  trixieLibrary('libcom-err2', 'MIT', 'libcom_err.so.2'),
   {
     name: 'btrfs-progs',
     suite: 'trixie',
@@ -126,9 +139,9 @@ export const btrfsPins: readonly PackagePin[] = [
 ]
 
 /** Packages that are fetched for the proxy. */
-export const btrfsSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) => {
+export const filesystemSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) => {
   if (pin.name !== 'libc6') return ['zlib1g', 'libzstd1'].includes(pin.name) ? pin : []
-  return { ...pin, files: { ...libraryFiles(['libc.so.6']), 'bin/skein-btrfs': 'usr/lib/{triplet}/{loader}' } }
+  return { ...pin, files: { ...libraryFiles(['libc.so.6']), 'bin/skein-fs': 'usr/lib/{triplet}/{loader}' } }
 })
 
 /** BIRD for BGP. Debian links it with libssh, which needs Kerberos. Its archive also gets `birdSharedPins`. */
@@ -139,7 +152,6 @@ export const birdPins: readonly PackagePin[] = [
   trixieLibrary('libkrb5-3', 'MIT', 'libkrb5.so.3'),
   trixieLibrary('libk5crypto3', 'MIT', 'libk5crypto.so.3'),
   trixieLibrary('libkrb5support0', 'MIT', 'libkrb5support.so.0'),
-  trixieLibrary('libcom-err2', 'MIT', 'libcom_err.so.2'),
   trixieLibrary('libkeyutils1', 'LGPL-2.0-or-later', 'libkeyutils.so.1'),
 ]
 
@@ -148,10 +160,11 @@ const birdSharedFiles: Record<string, PackagePin['files']> = {
   libssl3t64: libraryFiles(['libcrypto.so.3']),
   zlib1g: libraryFiles(['libz.so.1']),
   libzstd1: libraryFiles(['libzstd.so.1']),
+  'libcom-err2': libraryFiles(['libcom_err.so.2']),
 }
 
-/** Packages that are fetched for the proxy. */
-export const birdSharedPins: readonly PackagePin[] = proxyPins.flatMap((pin) => {
+/** Packages that are fetched for other programs. */
+export const birdSharedPins: readonly PackagePin[] = [...proxyPins, ...filesystemPins].flatMap((pin) => {
   const files = birdSharedFiles[pin.name]
   return files ? { ...pin, files } : []
 })
@@ -185,7 +198,7 @@ export const fileServerPins: readonly PackagePin[] = [
 export const packagePins: readonly PackagePin[] = [
   ...runtimePins,
   ...proxyPins,
-  ...btrfsPins,
+  ...filesystemPins,
   ...birdPins,
   ...fileServerPins,
 ]

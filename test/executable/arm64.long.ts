@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { copyFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { unpackBird } from '../../agent/payload/bird-program.ts'
-import { unpackBtrfs } from '../../agent/payload/btrfs-programs.ts'
+import { unpackFilesystemPrograms } from '../../agent/payload/filesystem-programs.ts'
 import { unpackProxy } from '../../agent/payload/proxy-program.ts'
 import { unpackRestic } from '../../agent/payload/restic-program.ts'
 import { dist, type Ended, makeScratch, mustRun, root, run } from './built.ts'
@@ -62,10 +62,14 @@ describe('the executable for arm64', () => {
     expect(arm64(await unpackRestic(payload, join(scratch.path, 'restic')), 'version').out).toContain('restic 0.20')
   }, 300_000)
 
-  test('its btrfs-progs run with their own libraries', async () => {
+  test('its e2fsprogs and btrfs-progs run with their own libraries', async () => {
     const payload = { path: (name: string) => join(data, 'payload/current', name) }
-    const programs = await unpackBtrfs(payload, join(scratch.path, 'btrfs'))
-    for (const command of Object.values(programs)) expect(arm64(...command, '--version').out).toContain('v6.14')
+    const programs = await unpackFilesystemPrograms(payload, join(scratch.path, 'filesystem'))
+    for (const command of [programs.btrfs, programs.mkfsBtrfs, programs.btrfstune])
+      expect(arm64(...command, '--version').out).toContain('v6.14')
+    // The emulator cannot run the host's `env`.
+    for (const command of [programs.mke2fs.slice(2), programs.e2fsck.slice(2), programs.resize2fs])
+      expect(arm64(...command, '-V').err).toContain(' 1.47.')
   }, 300_000)
 
   test('its BIRD runs with its own libraries', async () => {

@@ -13,7 +13,7 @@ export const derivedFiles = {
   'container-state': `{${runtime}/io.containerd.{grpc,sandbox,runtime}*/**,worker/{logs,kept-logs}/**,worker/containerd{.log,-*.toml}}`,
   'network-state': 'network/**',
   lists: `{${runtime}/skein-images/*,worker/{image-*.json,image-layers/*,runtime-repairs.json,agent-run.json,availability.jsonl,usage/**,evidence/**},identity/{serving,discovery,notified,disk-writes}.json,run/object-work}`,
-  programs: '{payload/*/bin/*,worker/btrfs-progs/bin/*}',
+  programs: '{payload/*/bin/*,worker/filesystem-programs/bin/*}',
 }
 
 export type DerivedKind = keyof typeof derivedFiles
@@ -26,7 +26,7 @@ export const irreplaceableFiles =
   '{identity/*,node-record.json,operations/**,view/**,branch/**,site-log/**,audit/*,snapshots/*,images/*,manifests/*,worker/{storage,pods,kubelet,certs.d,damaged-runtime}/**}'
 
 /** Written again at each start, or verified like the `programs`. */
-export const transientFiles = '{run/**,payload/**,worker/btrfs-progs/**}'
+export const transientFiles = '{run/**,payload/**,worker/filesystem-programs/**}'
 
 export const damages = ['emptied', 'zeroed', 'deleted'] as const
 export type Damage = (typeof damages)[number]

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
-import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
+import type { FilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
 import type { ImageRecord } from './image.ts'
 import { allocateFile, attachLoop, detachLoopsBelow } from './loop.ts'
 import { writeRecord } from './record.ts'
@@ -28,7 +28,7 @@ export class ImageFile {
   constructor(
     readonly directory: string,
     public record: Readonly<ImageRecord>,
-    protected readonly programs: () => Promise<BtrfsPrograms>,
+    protected readonly programs: () => Promise<FilesystemPrograms>,
     /** That disk can hang while the agent's disk works. */
     protected readonly isOnOwnDisk: boolean,
   ) {
@@ -119,7 +119,7 @@ export class ImageFile {
       if (this.record.isLayered && !layer) throw new Error('an image below a mirror cannot be mounted directly')
       const device = layer ?? (await this.attach())
       if (!this.record.isFormatted) {
-        await runDiskProgram([...(await this.programs()).mkfs, ...mkfsOptions, device])
+        await runDiskProgram([...(await this.programs()).mkfsBtrfs, ...mkfsOptions, device])
         await this.note({ isFormatted: true })
       }
       await mkdir(this.top, { recursive: true, mode: 0o700 })

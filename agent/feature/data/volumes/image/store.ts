@@ -6,7 +6,7 @@ import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { removeDurably } from '../../../../../mesh/identity/private-file.ts'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
-import type { BtrfsPrograms } from '../../../../payload/btrfs-programs.ts'
+import type { FilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
 import { BtrfsImage } from './btrfs-image.ts'
 import type { Image, ImageRecord, ImageStore, NewImage } from './image.ts'
 import { imageFileIn } from './image-file.ts'
@@ -30,7 +30,7 @@ export class DiskImageStore implements ImageStore {
 
   private constructor(
     private readonly directory: OwnDirectory | undefined,
-    private readonly programs: () => Promise<BtrfsPrograms>,
+    private readonly programs: () => Promise<FilesystemPrograms>,
     private readonly isOnOwnDisk: boolean,
   ) {}
 
@@ -41,7 +41,7 @@ export class DiskImageStore implements ImageStore {
    */
   static async open(
     directory: string,
-    programs: () => Promise<BtrfsPrograms>,
+    programs: () => Promise<FilesystemPrograms>,
     agentDirectory = directory,
   ): Promise<DiskImageStore> {
     const isDiskAbsent = !existsSync(directory) && lstatSync(directory, { throwIfNoEntry: false })?.isSymbolicLink()
@@ -132,7 +132,7 @@ export class DiskImageStore implements ImageStore {
   }
 
   async tuneCommand(...args: string[]): Promise<string[]> {
-    return [...(await this.programs()).tune, ...args]
+    return [...(await this.programs()).btrfstune, ...args]
   }
 
   async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {

@@ -12,7 +12,7 @@ import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
-import { type BtrfsPrograms, unpackBtrfs } from '../../../../payload/btrfs-programs.ts'
+import { type FilesystemPrograms, unpackFilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
 import { trashedImages } from '../holder/disk-pressure.ts'
@@ -185,11 +185,11 @@ function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoo
   }
 }
 
-function lazyPrograms({ payload, directory }: HolderNeeds): () => Promise<BtrfsPrograms> {
-  let unpacked: Promise<BtrfsPrograms> | undefined
+function lazyPrograms({ payload, directory }: HolderNeeds): () => Promise<FilesystemPrograms> {
+  let unpacked: Promise<FilesystemPrograms> | undefined
   return async () => {
-    if (!payload) throw new Error('this node runs without the bundled programs, so it has no btrfs-progs')
-    unpacked ??= unpackBtrfs(payload, join(directory.worker, 'btrfs-progs')).catch((error) => {
+    if (!payload) throw new Error('this node runs without the bundled programs, so it has no e2fsprogs')
+    unpacked ??= unpackFilesystemPrograms(payload, join(directory.worker, 'filesystem-programs')).catch((error) => {
       unpacked = undefined
       throw error
     })

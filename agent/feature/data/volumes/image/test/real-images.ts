@@ -2,16 +2,19 @@ import '../../../../../../test/lab/needs-root.ts'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { BtrfsPrograms } from '../../../../../payload/btrfs-programs.ts'
+import type { FilesystemPrograms } from '../../../../../payload/filesystem-programs.ts'
 import type { Image, ImageStore, NewImage } from '../image.ts'
 import { releaseImages } from '../loop.ts'
 import { DiskImageStore } from '../store.ts'
 
-/** The host's btrfs-progs, because unpacking the payload takes seconds. Whole nodes run the bundled programs. */
-export const hostPrograms = async (): Promise<BtrfsPrograms> => ({
+/** The host's programs, because unpacking the payload takes seconds. Whole nodes run the bundled programs. */
+export const hostPrograms = async (): Promise<FilesystemPrograms> => ({
   btrfs: ['btrfs'],
-  mkfs: ['mkfs.btrfs'],
-  tune: ['btrfstune'],
+  mkfsBtrfs: ['mkfs.btrfs'],
+  btrfstune: ['btrfstune'],
+  mke2fs: ['mke2fs'],
+  resize2fs: ['resize2fs'],
+  e2fsck: ['e2fsck'],
 })
 
 export interface RealImages {
