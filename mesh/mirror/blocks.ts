@@ -22,7 +22,7 @@ function zeroBlockLike({ length }: Uint8Array): { bytes: Uint8Array; hash: Buffe
   })
 }
 
-const isAllZeros = (block: Uint8Array): boolean => Buffer.compare(block, zeroBlockLike(block).bytes) === 0
+export const isAllZeros = (block: Uint8Array): boolean => Buffer.compare(block, zeroBlockLike(block).bytes) === 0
 
 export const blockHashes = (bytes: Uint8Array, blockBytes: number): Uint8Array =>
   Buffer.concat(

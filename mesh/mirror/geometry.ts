@@ -17,9 +17,11 @@ export interface Range {
   length: number
 }
 
-export const geometryFor = (sizeBytes: number): Geometry => ({
+export const maxImageBytes: number = 16 * 2 ** 40
+
+export const geometryFor = (sizeBytes: number, maxSizeBytes = maxImageBytes): Geometry => ({
   sizeBytes,
-  maxSizeBytes: 16 * 2 ** 40,
+  maxSizeBytes,
   regionBytes: 4 << 20,
   blockBytes: 4096,
 })

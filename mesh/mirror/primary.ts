@@ -144,6 +144,13 @@ export class Primary {
     await this.#replica.read(offset, into).catch(() => this.#holdUntilClosed())
   }
 
+  /** The first offset at or after `offset` that is not in a hole, or the size. */
+  async nextData(offset: number): Promise<number> {
+    await this.#until(() => this.#isServing)
+    if (offset >= this.sizeBytes) return offset
+    return Math.max(offset, await this.#replica.nextData({ offset, length: 1 }))
+  }
+
   /** Completes once the local cache has the bytes. The caller must not change them before that. */
   write(offset: number, bytes: Uint8Array): Promise<void> {
     return this.#change({ type: 'write', offset, bytes })

@@ -3,8 +3,8 @@ import { closeSync, openSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { basename, dirname } from 'node:path'
 import { MirrorError } from '../error.ts'
-import type { MirrorControl, ProcessStatus, VolumeRequests } from './control.ts'
-import { type Command, encodeControl, type Notice } from './control-protocol.ts'
+import type { MirrorControl, ProcessStatus, ResultOf, VolumeRequests } from './control.ts'
+import { type Command, decodeControl, encodeControl, type Notice } from './control-protocol.ts'
 
 /** A process that is being upgraded responds late, and a stopped one never. */
 const greetWithinMs = 20_000
@@ -27,7 +27,9 @@ class Client implements MirrorControl {
   /** By request ID. The process greets as if it responded to request 0. */
   readonly #awaited = new Map<number, PromiseWithResolvers<unknown>>()
   #nextId = 0
-  #input: Buffer = Buffer.alloc(0)
+  #input: Buffer[] = []
+  /** How much more input the next notice needs at least. */
+  #missingBytes = 0
   #endReason: MirrorError | undefined
 
   constructor(socket: Socket, path: string) {
@@ -53,8 +55,8 @@ class Client implements MirrorControl {
     name: Name,
     volume: string,
     parameters: VolumeRequests[Name],
-  ): Promise<void> {
-    await this.#send({ name, volume, parameters } as Command)
+  ): Promise<ResultOf<Name>> {
+    return (await this.#send({ name, volume, parameters } as Command)) as ResultOf<Name>
   }
 
   async upgrade(command: { executable: string; argv: string[] }): Promise<void> {
@@ -89,13 +91,14 @@ class Client implements MirrorControl {
   }
 
   #receive(bytes: Buffer): void {
-    this.#input = Buffer.concat([this.#input, bytes])
-    while (this.#input.length >= 4) {
-      const end = 4 + this.#input.readUInt32LE()
-      if (this.#input.length < end) return
-      const notice = JSON.parse(this.#input.toString('utf8', 4, end)) as Notice
-      this.#input = this.#input.subarray(end)
-      this.#apply(notice)
+    this.#input.push(bytes)
+    this.#missingBytes -= bytes.length
+    while (this.#missingBytes <= 0) {
+      const input = Buffer.concat(this.#input)
+      const end = 4 + (input.length < 4 ? 0 : input.readUInt32LE())
+      this.#missingBytes = end - input.length
+      this.#input = [this.#missingBytes > 0 ? input : input.subarray(end)]
+      if (this.#missingBytes <= 0) this.#apply(decodeControl<Notice>(input.subarray(4, end)))
     }
   }
 

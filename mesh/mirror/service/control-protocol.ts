@@ -18,9 +18,23 @@ export interface Notice {
   response?: { id: number; problem?: Problem; result?: unknown }
 }
 
-/** JSON, after its length in four bytes. */
+/** The length in four bytes, and JSON. The content of a field named `bytes` follows after a line feed. */
 export function encodeControl(message: Request | Notice): Buffer {
-  const bytes = Buffer.from(`....${JSON.stringify(message)}`)
-  bytes.writeUInt32LE(bytes.length - 4)
-  return bytes
+  const binary: Uint8Array[] = []
+  const json = JSON.stringify(message, (_, value) => {
+    if (!value?.bytes) return value
+    binary.push(Buffer.from('\n'), value.bytes)
+    return { ...value, bytes: null }
+  })
+  const encoded = Buffer.concat([Buffer.from(`....${json}`), ...binary])
+  encoded.writeUInt32LE(encoded.length - 4)
+  return encoded
+}
+
+/** Takes what follows the length, and keeps no reference to it. */
+export function decodeControl<Message extends Request | Notice>(encoded: Buffer): Message {
+  const end = encoded.indexOf('\n')
+  if (end < 0) return JSON.parse(encoded.toString())
+  const bytes = Buffer.from(encoded.subarray(end + 1))
+  return JSON.parse(encoded.toString('utf8', 0, end), (key, value) => (key === 'bytes' ? bytes : value))
 }

@@ -2,13 +2,15 @@
 import type { MirrorErrorCode } from '../error.ts'
 import type { Header } from '../header.ts'
 import type { StandbyPhase } from '../primary.ts'
+import type { Window } from '../snapshots/changes.ts'
+import type { Description, Point } from '../snapshots/snapshots.ts'
 
 /** The paths of one volume's files on this server. */
 export interface VolumeFiles {
   image: string
   metadata: string
-  /** Lets discards and resyncs punch holes. By default the image stays fully allocated. */
-  isSparse?: boolean
+  /** The snapshot store, which may be an empty file. With it the image is sparse, and without it the image stays fully allocated. */
+  store?: string
 }
 
 /** A TCP connection between two mirror processes. The standby listens on `port`, which all its volumes share. */
@@ -52,8 +54,28 @@ export interface VolumeStatus {
   check?: CheckStatus | undefined
 }
 
+/** For a primary that has a snapshot store. They wait like reads and flushes. Only `applyChanges` is not durable at once. */
+export interface SnapshotRequests {
+  describe: object
+  /** Of the present state, or a further name for the snapshot `sameAs`. Does nothing if the name is taken. */
+  takeSnapshot: { name: string; sameAs?: string }
+  /** The next `touch` of the FUSE file takes this snapshot. A program can so take it while the filesystem is frozen, without the agent. */
+  prepareSnapshot: { name: string }
+  deleteSnapshot: { name: string }
+  /** Texts that are stored and mirrored with the snapshots. They are merged by key. */
+  saveNotes: { notes: Record<string, string> }
+  readChanges: { from: Point; to: Point; offset: number }
+  /** Takes the `bytes` of one or more windows. No filesystem may have the image mounted. */
+  applyChanges: { bytes: Uint8Array }
+  /** Serves a snapshot as the read-only FUSE file `device`, until the volume is closed or the process is upgraded. */
+  showSnapshot: { name: string; device: string }
+  hideSnapshot: { device: string }
+}
+
+export type ResultOf<Name> = Name extends 'describe' ? Description : Name extends 'readChanges' ? Window : undefined
+
 /** The parameters of each request. Every request names its volume, can be repeated, and rejects with a `MirrorError`. */
-export interface VolumeRequests {
+export interface VolumeRequests extends SnapshotRequests {
   /**
    * Opens the image as the primary, and serves it as the FUSE file `device`. On an open primary, it only raises the epoch.
    * Rejects while the volume is open as a standby. `isForced` accepts an outdated image.
@@ -71,7 +93,7 @@ export interface VolumeRequests {
   continueAlone: { epoch: number; count: number }
   /** The standby marks its image as outdated, so that its primary continues without a quorum. Then it disconnects. */
   leave: object
-  /** Of a primary. Both image files must have this size already, or the standby's must get it before it connects. */
+  /** Of a primary. Both image files must have this size already, or the standby's must get it before it connects. With a store, see `combinedBytes`. */
   grow: { sizeBytes: number }
   /** Of a primary. Starts a paced check in the background, which pauses while the standby is not in sync. */
   check: { fromRegion: number }
@@ -99,7 +121,7 @@ export interface MirrorControl {
     name: Name,
     volume: string,
     parameters: VolumeRequests[Name],
-  ): Promise<void>
+  ): Promise<ResultOf<Name>>
   /** The process runs this command in its own place, and keeps its volumes, FUSE descriptors and keys. Connect again afterwards. */
   upgrade(command: { executable: string; argv: string[] }): Promise<void>
   /** Ends the process if it has no open volume. Resolves to whether it did. */

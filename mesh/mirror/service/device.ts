@@ -10,6 +10,9 @@ const probeMs = 2000
  */
 const queueOptions = { nr_requests: '8', max_sectors_kb: '1024' }
 const defaultRequests = '128'
+/** A commit may wait behind a discard. */
+const discardBytes = String(32 << 20)
+const maxAttempts = 20
 
 const queueFile = (device: string, name: string): string => `/sys/block/${basename(device)}/queue/${name}`
 
@@ -52,20 +55,47 @@ async function devicesOf(path: string): Promise<string[]> {
   return devices
 }
 
-/** Returns the file's only loop device, at the file's current size. `isSparse` passes discards on. */
-export async function attachDevice(fuseFile: string, { isSparse = false } = {}): Promise<string> {
+/** Only `sparse` passes discards on. */
+export type DeviceUse = 'allocated' | 'sparse' | 'read-only'
+
+const lacksDiscard = (device: string): boolean =>
+  attribute(queueFile(device, 'discard_max_bytes')) === '0' &&
+  attribute(queueFile(device, 'discard_max_hw_bytes')) !== '0'
+
+/** Recent kernels never turn a loop device's discard on again, so a sparse image passes over the devices that others have used. */
+async function attachNew(path: string, use: DeviceUse): Promise<string> {
+  let device = (
+    await runDiskProgram(['losetup', '--find', '--show', ...(use === 'read-only' ? ['-r'] : []), path])
+  ).trim()
+  for (let number = 0; use === 'sparse' && lacksDiscard(device);) {
+    await runDiskProgram(['losetup', '--detach', device])
+    // losetup creates a device that does not exist. Another program may take a free one first.
+    for (let attempts = 0; ;) {
+      device = `/dev/loop${number++}`
+      if (lacksDiscard(device) || existsSync(`/sys/block/${basename(device)}/loop`)) continue
+      const { exitCode, stderr } = await tryProgram(['losetup', device, path], { timeoutMs: Infinity })
+      if (exitCode === 0) break
+      if (++attempts === maxAttempts) throw new Error(`no loop device with discard is free: ${stderr.trim()}`)
+    }
+  }
+  return device
+}
+
+/** Returns the file's only loop device, at the file's current size. */
+export async function attachDevice(fuseFile: string, use: DeviceUse = 'allocated'): Promise<string> {
   const path = resolved(fuseFile)
   if (!mountedAt(path)) throw new Error(`no mirror is mounted at ${path}; open the volume as a primary first`)
   // The loop driver uses the size that the kernel has cached, and this refreshes it. A dead process fails here.
   await runDiskProgram(['stat', '--cached=never', path])
   const [attached] = await devicesOf(path)
   if (attached) await runDiskProgram(['losetup', '--set-capacity', attached])
-  const device = attached ?? (await runDiskProgram(['losetup', '--find', '--show', path])).trim()
+  const device = attached ?? (await attachNew(path, use))
   // With direct I/O, the device submits several requests at once.
   await tryProgram(['losetup', '--direct-io=on', device], { timeoutMs: Infinity })
   // These affect only the speed, and some kernels may refuse them.
   for (const [name, value] of Object.entries(queueOptions)) await setQueueOption(device, name, value).catch(() => {})
-  if (!isSparse) await setQueueOption(device, 'discard_max_bytes', '0')
+  if (use === 'allocated') await setQueueOption(device, 'discard_max_bytes', '0')
+  if (use === 'sparse') await setQueueOption(device, 'discard_max_bytes', discardBytes).catch(() => {})
   return device
 }
 

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import type { Range } from '../geometry.ts'
 import type { ImageFile } from '../ports.ts'
 import { pageBytes } from './buffers.ts'
+import { CombinedFile } from './combined-file.ts'
 import type { VolumeFiles } from './control.ts'
 import { sleep } from './event-loop.ts'
 import { checked, errno, lastError, libc } from './libc.ts'
@@ -43,12 +44,19 @@ async function transferAll(call: Transfer, fd: number, offset: number, bytes: Ui
   }
 }
 
-export class LinuxFile implements ImageFile {
+export interface OpenImage extends ImageFile {
   /** Linux reports a lost write only once, and the core ignores it while it closes. */
-  syncError: Error | undefined
+  readonly syncError: Error | undefined
   /** Called with the bytes of each write that has succeeded. */
   onWritten: ((bytes: Uint8Array) => void) | undefined
   /** Set while the cache is known to be right, so that opening the image need not drop it. */
+  keepsCache: boolean
+  close(): Promise<void>
+}
+
+export class LinuxFile implements OpenImage {
+  syncError: Error | undefined
+  onWritten: ((bytes: Uint8Array) => void) | undefined
   keepsCache = false
   readonly #fd: number
   /** With O_DIRECT, unless the file system lacks that. */
@@ -168,7 +176,7 @@ export class LinuxFile implements ImageFile {
 }
 
 export interface OpenFiles {
-  image: LinuxFile
+  image: OpenImage
   metadata: LinuxFile
 }
 
@@ -180,9 +188,11 @@ export async function closeFiles({ image, metadata }: OpenFiles): Promise<void> 
 export async function withFiles<T>(paths: VolumeFiles, use: (files: OpenFiles) => Promise<T>): Promise<T> {
   const opened: LinuxFile[] = []
   try {
-    opened.push(await LinuxFile.open(paths.image, { isImage: true, isSparse: paths.isSparse ?? false }))
+    opened.push(await LinuxFile.open(paths.image, { isImage: true, isSparse: paths.store !== undefined }))
     opened.push(await LinuxFile.open(paths.metadata))
-    return await use({ image: opened[0]!, metadata: opened[1]! })
+    if (paths.store) opened.push(await LinuxFile.open(paths.store, { isSparse: true }))
+    const [image, metadata, store] = opened as [LinuxFile, LinuxFile, LinuxFile?]
+    return await use({ image: store ? new CombinedFile({ image, store }) : image, metadata })
   } catch (error) {
     await Promise.all(opened.map((file) => file.close()))
     throw error

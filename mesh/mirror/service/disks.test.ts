@@ -50,8 +50,9 @@ test('a full disk holds a write until there is space, and a failed disk stays st
   const directory = join(a.directory, 'disk')
   const disk = await SmallDisk.mount(directory, 16)
   cleanup.defer(() => a.kill().then(() => disk.unmount()))
-  const files = { ...a.files('v'), isSparse: true }
+  const files = { ...a.files('v'), store: join(directory, 'store') }
   await output(['truncate', '--size', '8M', join(directory, 'image'), join(a.directory, 'healthy')])
+  await Bun.write(files.store, '')
   await symlink(join(directory, 'image'), files.image)
   await createMetadata(files, { volumeId: 'v', isConsistent: true, isAlone: true })
   await a.control.request('openPrimary', 'v', { ...files, epoch: 1 })

@@ -12,6 +12,8 @@ export interface BlockDevice {
   write(offset: number, bytes: Uint8Array): Promise<void>
   discard(offset: number, length: number): Promise<void>
   flush(): Promise<void>
+  /** A program has set the file's times, and waits for this. */
+  touch?(): Promise<void>
 }
 
 /** What another process needs to continue. `requests` have been read but not answered, and are in base64. */
@@ -24,6 +26,7 @@ export interface FuseState {
 const { EAGAIN, EINTR, EIO, ENOENT, ENOSPC, ENOSYS, EOPNOTSUPP } = constants.errno
 const opcodes = {
   getAttributes: 3,
+  setAttributes: 4,
   open: 14,
   read: 15,
   write: 16,
@@ -140,6 +143,7 @@ export class FuseServer {
     else if (opcode === opcodes.fsync) this.#run(request, this.#flush(request))
     else if (opcode === opcodes.read) this.#run(request, this.#read(request))
     else if (opcode === opcodes.fallocate) this.#run(request, this.#discard(request))
+    else if (opcode === opcodes.setAttributes) this.#run(request, this.#touch(request))
     else if (opcode === opcodes.init) this.#reply(request, 0, 64, (body) => describeServer(body, request))
     else if (opcode === opcodes.getAttributes) this.#reply(request, 0, 104, (body) => describeFile(body, this.#device))
     // The loop device takes its discard granularity from the block size.
@@ -189,6 +193,12 @@ export class FuseServer {
   async #flush(request: Buffer): Promise<void> {
     await this.#device.flush()
     this.#reply(request, 0)
+  }
+
+  async #touch(request: Buffer): Promise<void> {
+    if (!this.#device.touch) return this.#reply(request, ENOSYS)
+    await this.#device.touch()
+    this.#reply(request, 0, 104, (body) => describeFile(body, this.#device))
   }
 
   async #discard(request: Buffer): Promise<void> {

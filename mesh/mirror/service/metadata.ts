@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto'
 import { open, stat } from 'node:fs/promises'
 import { writeAtomically } from '../../file/atomic-file.ts'
 import { MirrorError } from '../error.ts'
-import { geometryFor } from '../geometry.ts'
+import { geometryFor, maxImageBytes } from '../geometry.ts'
 import { decodeHeader, type Header, headerBytes, headerOffsets } from '../header.ts'
 import { formatMetadata, type NewImage } from '../replica.ts'
+import { combinedBytes } from '../snapshots/areas.ts'
 import type { VolumeFiles } from './control.ts'
 import { libc } from './libc.ts'
 
@@ -18,13 +19,14 @@ function disableCopyOnWrite(fd: number): void {
   if (libc.ioctl(fd, getFlags, flags) === 0) libc.ioctl(fd, setFlags, Int32Array.of(flags[0]! | noCopyOnWrite, 0))
 }
 
-/** Gives the image a new identity and no history. Its size is that of the image file. */
+/** Gives the image a new identity and no history. Its size follows from that of the image file. */
 export async function createMetadata(
   files: VolumeFiles,
   image: Omit<NewImage, 'geometry' | 'imageId'>,
 ): Promise<Header> {
   const { volumeId, isConsistent, isOutdated = false, isAlone = false, epoch = 0 } = image
-  const geometry = geometryFor((await stat(files.image)).size)
+  const { size } = await stat(files.image)
+  const geometry = files.store ? geometryFor(combinedBytes(size), combinedBytes(maxImageBytes)) : geometryFor(size)
   await writeAtomically(files.metadata, async (file) => {
     disableCopyOnWrite(file.fd)
     const metadata = { write: (_: number, bytes: Uint8Array) => file.writeFile(bytes), sync: async () => {} }

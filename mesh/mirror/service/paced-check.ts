@@ -34,8 +34,12 @@ export class PacedCheck {
 
   async #run(): Promise<void> {
     const { status } = this
+    const { regionBytes } = this.#primary.status.header.geometry
     const busy: number[] = []
     for (let region = status.nextRegion; region < status.regions && !this.#isCancelled; region++) {
+      // Most of a sparse image is holes, which no disk can damage.
+      const offset = region * regionBytes
+      if ((await this.#primary.nextData(offset).catch(() => offset)) >= offset + regionBytes) continue
       status.nextRegion = region
       this.#onChange()
       if (!(await this.#visit(region))) busy.push(region)

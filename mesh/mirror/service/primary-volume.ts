@@ -9,6 +9,7 @@ import { after, sleep, type Timer } from './event-loop.ts'
 import { type BlockDevice, FuseServer, type FuseState, mountFuse } from './fuse.ts'
 import { PacedCheck, sweepEveryMs } from './paced-check.ts'
 import { type Peer, problemOf, routeOf, type SavedVolume, statusAfterClosing, type Volume } from './volume.ts'
+import { VolumeSnapshots } from './volume-snapshots.ts'
 
 type Parameters = VolumeRequests['openPrimary']
 
@@ -18,6 +19,7 @@ const followEveryMs = 20
 
 export class PrimaryVolume implements Volume {
   readonly core: Primary
+  readonly snapshots: VolumeSnapshots | undefined
   readonly #name: string
   readonly #parameters: Parameters
   readonly #files: OpenFiles
@@ -41,6 +43,7 @@ export class PrimaryVolume implements Volume {
     this.#parameters = parameters
     this.#files = opened.files
     this.#onChange = onChange
+    this.snapshots = parameters.store ? new VolumeSnapshots(this.core) : undefined
     this.#fuse = new FuseServer(opened.fuse, this.#device())
     void this.#followCore()
   }
@@ -120,6 +123,7 @@ export class PrimaryVolume implements Volume {
 
   #stop(why: string): Promise<void> {
     this.disconnect(why)
+    this.snapshots?.close()
     this.#check?.cancel()
     this.#sweepTimer?.cancel()
     this.#retryTimer?.cancel()
@@ -129,23 +133,25 @@ export class PrimaryVolume implements Volume {
 
   #device(): BlockDevice {
     const { core } = this
+    const image = this.snapshots?.device ?? core
     const commits = new CommitPredictor()
     return {
       get sizeBytes() {
-        return core.sizeBytes
+        return image.sizeBytes
       },
-      canDiscard: this.#parameters.isSparse ?? false,
-      read: (offset, into) => core.read(offset, into),
+      canDiscard: this.snapshots !== undefined,
+      read: (offset, into) => image.read(offset, into),
       write: async (offset, bytes) => {
         this.#sweepLater()
-        await core.write(offset, bytes)
+        await image.write(offset, bytes)
         // The syncs then run while the reply and the flush travel through the kernel.
         if (commits.wrote()) core.startSync()
       },
       discard: (offset, length) => {
         this.#sweepLater()
-        return core.discard(offset, length)
+        return image.discard(offset, length)
       },
+      touch: async () => this.snapshots?.takePrepared(),
       flush: () => {
         commits.flushed()
         return core.flush()

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { tryLockDirectory } from '../../concurrency/directory-lock.ts'
 import { MirrorError } from '../error.ts'
-import { type Command, encodeControl, type Notice, type Request } from './control-protocol.ts'
+import { type Command, decodeControl, encodeControl, type Notice, type Request } from './control-protocol.ts'
 import { startEventLoop } from './event-loop.ts'
 import { exec, type Program, takeState } from './exec.ts'
 import { prepareRestart, protectFromPressure } from './protection.ts'
@@ -16,7 +16,7 @@ interface SavedProcess extends SavedVolumes {
   controlListener: number
 }
 
-const maxRequestBytes = 1 << 20
+const maxRequestBytes = 4 << 20
 /** An agent that does not read its socket is dropped. It gets the whole status when it connects again. */
 const maxUnsentNotices = 1000
 
@@ -82,7 +82,7 @@ class ControlServer {
       const length = prefix.readUInt32LE()
       if (length === 0 || length > maxRequestBytes) throw new Error('not a request')
       agent.expect(length, (bytes) => {
-        const { id, ...command } = JSON.parse(bytes.toString()) as Request
+        const { id, ...command } = decodeControl<Request>(bytes)
         this.#receive(agent)
         void this.#respond(agent, id, command as Command)
       })
@@ -92,8 +92,8 @@ class ControlServer {
   async #respond(agent: Stream, id: number, command: Command): Promise<void> {
     try {
       if (command.name === 'exitIfIdle') return this.#exitIfIdle(agent, id)
-      await (command.name === 'upgrade' ? this.#upgrade(command.parameters) : this.#volumes.request(command))
-      this.#send(agent, { response: { id } })
+      const running = command.name === 'upgrade' ? this.#upgrade(command.parameters) : this.#volumes.request(command)
+      this.#send(agent, { response: { id, result: await running } })
     } catch (error) {
       this.#send(agent, { response: { id, problem: problemOf(asMirrorError(error))! } })
     }

@@ -41,14 +41,14 @@ export class Volumes {
     return this.#open.size === 0 && this.#starting.size === 0 && this.#suspended.size === 0
   }
 
-  async request(command: VolumeCommand): Promise<void> {
+  async request(command: VolumeCommand): Promise<unknown> {
     const { volume } = command
     while (this.#upgrade) await this.#upgrade
     const starting = this.#turns.run(volume, () => this.#start(command))
     this.#starting.add(starting)
     try {
       const { completion } = await starting.finally(() => this.#starting.delete(starting))
-      await completion
+      return await completion
     } finally {
       if (!this.#upgrade && this.#suspended.size === 0) this.#listeners.closeUnused()
       this.#publish(volume)
@@ -95,7 +95,7 @@ export class Volumes {
   }
 
   /** What can wait for the other server, or for a disk that hangs, is a `completion`. It holds up no later request. */
-  async #start({ name, volume, parameters }: VolumeCommand): Promise<{ completion?: Promise<void> }> {
+  async #start({ name, volume, parameters }: VolumeCommand): Promise<{ completion?: Promise<unknown> }> {
     switch (name) {
       case 'openPrimary':
         if (this.#open.has(volume)) return { completion: this.#primary(volume).core.advanceEpoch(epochOf(parameters)) }
@@ -126,6 +126,19 @@ export class Volumes {
       case 'check':
         this.#primary(volume).check(parameters.fromRegion)
         return {}
+      case 'describe':
+      case 'takeSnapshot':
+      case 'prepareSnapshot':
+      case 'deleteSnapshot':
+      case 'saveNotes':
+      case 'readChanges':
+      case 'applyChanges':
+      case 'showSnapshot':
+      case 'hideSnapshot': {
+        const { snapshots } = this.#primary(volume)
+        if (!snapshots) throw new MirrorError('invalid-request', `${volume} was opened without a snapshot store`)
+        return { completion: snapshots[name](parameters as never) }
+      }
       case 'close':
         await this.#open.get(volume)?.close()
         this.#open.delete(volume)

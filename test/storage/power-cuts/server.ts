@@ -1,6 +1,6 @@
 /** A server with a mirror process, whose power the test can cut. */
 import { join } from 'node:path'
-import type { VolumeFiles, VolumeRequests } from '../../../mesh/mirror/service/control.ts'
+import type { ResultOf, VolumeFiles, VolumeRequests } from '../../../mesh/mirror/service/control.ts'
 import { run } from '../../lab/command.ts'
 import { LineProcess } from '../../lab/line-process.ts'
 import type { Calls } from './driver.ts'
@@ -70,8 +70,8 @@ export abstract class Server {
       .value
   }
 
-  request<Name extends keyof VolumeRequests>(name: Name, parameters: VolumeRequests[Name]): Promise<void> {
-    return this.call('request', name, parameters)
+  request<Name extends keyof VolumeRequests>(name: Name, parameters: VolumeRequests[Name]): Promise<ResultOf<Name>> {
+    return this.call('request', name, parameters) as Promise<ResultOf<Name>>
   }
 
   /** Throws with the script's output if any of its commands fails. */

@@ -13,7 +13,7 @@ export type Filesystem = keyof typeof filesystems
 export interface VolumeOptions {
   filesystem: Filesystem
   sizeMb: number
-  /** By default the images are fully allocated. */
+  /** A sparse image has snapshots, which are verified like the workloads. By default the images are fully allocated. */
   isSparse?: boolean
   workloads: Workload[]
 }
@@ -28,6 +28,8 @@ export class Volume<Host extends Server = Server> {
   #epoch = 1
   #outdatedCount = 0
   #isMounted = false
+  /** The newest snapshot, and the checksum of the device when it was taken. */
+  #snapshot: { name: string; sum: string } | undefined
 
   private constructor([primary, standby]: [Host, Host], options: VolumeOptions) {
     this.primary = primary
@@ -43,6 +45,8 @@ export class Volume<Host extends Server = Server> {
     for (const server of servers) {
       const allocate = options.isSparse ? 'truncate --size' : 'fallocate --length'
       await server.output(`${allocate} ${options.sizeMb}M ${server.files.image}; sync ${server.files.image}`)
+      if (options.isSparse) server.files.store = `${server.files.image}.store`
+      if (options.isSparse) await server.output(`touch ${server.files.store}; sync -f ${server.files.store}`)
       await server.call('createMetadata', server.files, { volumeId: 'data', isConsistent: server === primary })
     }
     await volume.openPrimary()
@@ -109,6 +113,7 @@ export class Volume<Host extends Server = Server> {
     if (this.#isMounted) return
     const { primary } = this
     const device = await this.#checkFilesystem()
+    if (this.#options.isSparse) await this.#renewSnapshot()
     await primary.output(this.#mountCommand(device))
     await Promise.all(this.#options.workloads.map((workload) => workload.verify(primary)))
     this.verifications++
@@ -123,6 +128,20 @@ export class Volume<Host extends Server = Server> {
     await primary.output(`${this.#mountCommand(device)}; umount ${primary.mountPoint}
       ${filesystems[this.#options.filesystem].check} ${device}`)
     return device
+  }
+
+  /** Verifies the last snapshot, and replaces it, so that the workloads' next writes save old content again. */
+  async #renewSnapshot(): Promise<void> {
+    const { primary } = this
+    const [last, device] = [this.#snapshot, `${primary.files.device}.snapshot`]
+    const name = `after-${this.verifications}`
+    await primary.request('takeSnapshot', { name })
+    this.#snapshot = { name, sum: await primary.output(`cksum <${primary.files.device}`) }
+    if (!last) return
+    await primary.request('showSnapshot', { name: last.name, device })
+    if ((await primary.output(`cksum <${device}`)) !== last.sum) throw new Error(`the snapshot ${last.name} has changed`)
+    await primary.request('hideSnapshot', { device })
+    await primary.request('deleteSnapshot', { name: last.name })
   }
 
   async untilProgress(writes = 3): Promise<void> {

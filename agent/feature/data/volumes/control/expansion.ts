@@ -21,7 +21,7 @@ export async function expand(view: VolumeView, volume: ReplicatedVolume, writer:
   const sizeBytes = quantityValue(requestedSize(claim))
   if (sizeBytes > spec.sizeBytes) {
     const nodes = view.nodes()
-    const moreBytes = imageBytesFor(sizeBytes) - imageBytesFor(spec)
+    const moreBytes = imageBytesFor({ ...spec, sizeBytes }) - imageBytesFor(spec)
     const short = holdersOf(status).filter((name) => (nodes.get(name)?.freeBytes ?? moreBytes) < moreBytes)
     if (short.length === 0) {
       await writer.update(replicatedVolumes, { ...volume, spec: { ...spec, sizeBytes } })

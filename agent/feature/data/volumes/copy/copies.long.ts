@@ -40,12 +40,12 @@ test('an idle volume is silent, and a copy that misses writes learns its lag fro
   await scene.create()
   await copyWord('one')
   await untilCurrent(s1)
-  const activity = () => [scene.mesh.calls.length, scene.revision, s1.snapshots('copy').sort().at(-1)]
-  const before = activity()
+  const activity = async () => [scene.mesh.calls.length, scene.revision, (await s1.snapshots('copy')).at(-1)]
+  const before = await activity()
   s2.cut()
   readFileSync(s1.path('word'))
   await Bun.sleep(3000)
-  expect(activity()).toEqual(before)
+  expect(await activity()).toEqual(before)
   expect((await s2.report()).lagSeconds).toBe(0.2)
 
   writeFileSync(s1.path('word'), 'two')
@@ -64,11 +64,7 @@ test('a slow transfer shows its progress, and the lag grows meanwhile', async ()
   await copyWord('one')
   writeFileSync(s1.path('bulk'), randomBytes(8e6))
   await scene.until('the lag has grown', async () => (await s2.report()).lagSeconds! > 10)
-  const [{ sentBytes, totalBytes }] = (await s1.report()).transfers as [
-    { to: string; sentBytes: number; totalBytes: number },
-  ]
-  expect(totalBytes).toBeWithin(8e6, 8.1e6)
-  expect(sentBytes).toBeWithin(1, 4e6)
+  expect((await s1.report()).transfers![0]!.sentBytes).toBeWithin(1, 4e6)
 })
 
 test('a copy whose disk is short of space receives without spooling', async () => {
@@ -94,7 +90,7 @@ test('a damaged spool is discarded', async () => {
   writeFileSync(`${s2.image().directory}/spool/stream`, 'damage', { flag: 'r+' })
   await s2.start()
   await s2.untilHas('bulk', bulk)
-  expect(scene.log.join()).not.toContain('btrfs receive failed')
+  expect(scene.log.join()).not.toContain('were not applied')
 })
 
 test('a third copy that was ahead keeps its version whatever the date, and refuses the former primary', async () => {
@@ -109,7 +105,7 @@ test('a third copy that was ahead keeps its version whatever the date, and refus
   s2.heal()
   await scene.promote(s2)
   await copyWord('of s2', s2, s3)
-  expect(readFileSync(`${s3.snapshots('diverged')[0]}/word`, 'utf8')).toBe('ahead')
+  expect(await s3.read('diverged', 'word')).toEqual(['ahead'])
   expect(s2.sentBytes).toBeLessThan(50_000)
 
   // Its links work again, but it has not learned of the failover.
@@ -121,7 +117,7 @@ test('a third copy that was ahead keeps its version whatever the date, and refus
   setSystemTime(Date.now() + 300 * 86_400_000)
   scene.change(scene.state())
   await copyWord('later', s2, s3)
-  expect(s3.snapshots('diverged')).toHaveLength(1)
+  expect(await s3.snapshots('diverged')).toHaveLength(1)
 })
 
 test('a former primary that was replaced keeps its writes', async () => {
@@ -134,7 +130,7 @@ test('a former primary that was replaced keeps its writes', async () => {
   await scene.nodes[2].untilHas('word', 'common')
   s1.heal()
   await scene.until('it has diverged', () => scene.events.includes('VolumeDiverged'))
-  expect(readFileSync(`${s1.snapshots('diverged')[0]}/word`, 'utf8')).toBe('of s1')
+  expect(await s1.read('diverged', 'word')).toEqual(['of s1'])
 })
 
 test('the volumes of a pod are promoted as of one moment, although one is behind', async () => {
@@ -148,12 +144,12 @@ test('the volumes of a pod are promoted as of one moment, although one is behind
   s1.cut()
   for (const volume of ['v', 'w']) await scene.promote(s2, volume)
   expect(statSync(s2.path('n')).size - statSync(s2.path('n', 'w')).size).toBeWithin(0, 2)
-  expect(s2.snapshots('diverged')).toHaveLength(1)
+  expect(await s2.snapshots('diverged')).toHaveLength(1)
 })
 
-test('the base of an absent copy makes room for the pod, and the old copy outlasts a broken full resend', async () => {
+test('the base of an absent btrfs copy makes room for the pod, and the old copy outlasts a broken full resend', async () => {
   s1.users = [podOf('')]
-  await scene.create('v', { sizeBytes: 1024 * mebibyte, policy: { everySeconds: 5 } })
+  await scene.create('v', { sizeBytes: 1024 * mebibyte, policy: { everySeconds: 5 }, isBtrfs: true })
   await fill(s1.path('bulk'), 900)
   await copyWord('old')
   s2.cut()
@@ -167,7 +163,11 @@ test('the base of an absent copy makes room for the pod, and the old copy outlas
   await s2.untilHas('word', 'old')
   await s2.start()
   await s2.untilHas('word', 'new')
-  await output(['cmp', s1.path('bulk'), `${s2.snapshots('copy')[0]}/bulk`])
+  await output([
+    'cmp',
+    s1.path('bulk'),
+    `${(await s2.image().openSnapshot((await s2.snapshots('copy'))[0]!)).path}/bulk`,
+  ])
   await scene.until('the first image is gone', () => readdirSync(s2.directory).length === 1)
 })
 
@@ -177,7 +177,7 @@ test('a copy of an idle volume is replaced if a scrub finds damage, or if its im
   await s1.image().snapshot('user-1')
   scene.change({ ...scene.state(), snapshots: [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString() }] })
   await copyWord(word)
-  await scene.until('the snapshot is copied', () => s2.snapshots('user').length === 1)
+  await scene.until('the snapshot is copied', async () => (await s2.snapshots('user')).length === 1)
   await untilCurrent(s1)
   const { directory } = s2.image()
   {
@@ -189,7 +189,7 @@ test('a copy of an idle volume is replaced if a scrub finds damage, or if its im
   scene.change(scene.state())
   await scene.until('it has a second image', () => s2.image().directory !== directory)
   expect(scene.events).toEqual(['VolumeDamaged'])
-  await scene.until('the snapshot is copied again', () => s2.snapshots('user').length === 1)
+  await scene.until('the snapshot is copied again', async () => (await s2.snapshots('user')).length === 1)
   expect(s2.images.list()).toHaveLength(1)
   await s2.untilHas('word', word)
 
@@ -197,16 +197,4 @@ test('a copy of an idle volume is replaced if a scrub finds damage, or if its im
   await s2.images.remove('v')
   await s2.start()
   await s2.untilHas('word', word)
-})
-
-test('a subvolume inside the volume is reported, and holds up a handover', async () => {
-  await scene.create()
-  await output(['btrfs', 'subvolume', 'create', s1.path('docker')])
-  scene.change({ ...scene.state(), handover: { to: 's2' } })
-  await scene.until(
-    'it is reported',
-    async () => (await s1.report()).error?.startsWith('"docker" in the volume') ?? false,
-  )
-  await untilCurrent(s1)
-  expect(scene.state().handover).toEqual({ to: 's2' })
 })

@@ -1,38 +1,42 @@
 /** The main paths, on real images. The rarer ones are in copies.long.ts. */
-import { expect, setDefaultTimeout, spyOn, test } from 'bun:test'
+import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { readLedger } from './ledger.ts'
 import { s1, s2, scene, startSceneForEachTest } from './test/each-scene.ts'
 
 setDefaultTimeout(300_000)
 startSceneForEachTest()
 
-test('a handover takes the last write and the snapshots along, and the way back is incremental', async () => {
-  await scene.create('v', { policy: { everySeconds: 3600 } })
-  await s2.untilFirstCopy()
-  writeFileSync(s1.path('bulk'), randomBytes(1e6))
-  await s1.copyNow('s2')
-  expect(s2.snapshots('').some((path) => existsSync(`${path}/bulk`))).toBe(true)
-  await s1.image().snapshot('user-1')
-  writeFileSync(s1.path('word'), 'last')
-  const snapshots = [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString(), sizeBytes: 1e6 }]
-  scene.change({ ...scene.state(), snapshots, handover: { to: 's2' } })
-  await scene.until('it is flushed', () => scene.state().handover!.flushed === true)
-  // This changes the generation but not the content.
-  await s1.image().snapshot('temp-1')
-  s1.cut()
-  await scene.promote(s2)
-  expect(readFileSync(s2.path('word'), 'utf8')).toBe('last')
-  expect(existsSync(`${s2.snapshots('user-1')[0]}/bulk`)).toBe(true)
+test.each([false, true])(
+  'a handover takes the last write and the snapshots along, and the way back is incremental; btrfs: %p',
+  async (isBtrfs) => {
+    await scene.create('v', { policy: { everySeconds: 3600 }, isBtrfs })
+    await s2.untilFirstCopy()
+    writeFileSync(s1.path('bulk'), randomBytes(1e6))
+    writeFileSync(s1.path('word'), 'first')
+    await s1.copyNow('s2')
+    expect(await s2.read('', 'word')).toContain('first')
+    await s1.image().snapshot('user-1')
+    writeFileSync(s1.path('word'), 'last')
+    const snapshots = [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString(), sizeBytes: 1e6 }]
+    scene.change({ ...scene.state(), snapshots, handover: { to: 's2' } })
+    await scene.until('it is flushed', () => scene.state().handover!.flushed === true)
+    // This changes the generation but not the content.
+    await s1.image().snapshot('temp-1')
+    s1.cut()
+    await scene.promote(s2)
+    expect(readFileSync(s2.path('word'), 'utf8')).toBe('last')
+    expect(await s2.read('user-1', 'word')).toEqual(['first'])
 
-  s1.heal()
-  writeFileSync(s2.path('word'), 'back')
-  scene.change({ ...scene.state(), handover: { to: 's1' } })
-  await s1.untilHas('word', 'back')
-  expect(s2.sentBytes).toBeLessThan(50_000)
-  expect(s1.snapshots('diverged')).toEqual([])
-})
+    s1.heal()
+    writeFileSync(s2.path('word'), 'back')
+    scene.change({ ...scene.state(), handover: { to: 's1' } })
+    await s1.untilHas('word', 'back')
+    expect(s2.sentBytes).toBeLessThan(50_000)
+    expect(await s1.snapshots('diverged')).toEqual([])
+  },
+)
 
 test('the copy of a deleted volume gets its last write', async () => {
   await scene.create('v', { policy: { everySeconds: 3600 } })
@@ -40,7 +44,8 @@ test('the copy of a deleted volume gets its last write', async () => {
   writeFileSync(s1.path('word'), 'last')
   scene.change({ ...scene.state(), trashedAt: new Date().toISOString() })
   await scene.until('the primary is shelved', () => s1.image().record.isShelved === true)
-  expect(s2.snapshots('').some((path) => existsSync(`${path}/word`))).toBe(true)
+  await s2.image().mount()
+  expect(await s2.read('', 'word')).toContain('last')
 })
 
 test('a primary that returns after a failover keeps what it wrote, and catches up incrementally', async () => {
@@ -55,26 +60,10 @@ test('a primary that returns after a failover keeps what it wrote, and catches u
   writeFileSync(s1.path('word'), 'of s1')
   s1.heal()
   await s1.untilHas('word', 'of s2')
-  expect(s1.snapshots('diverged').map((path) => readFileSync(`${path}/word`, 'utf8'))).toEqual(['of s1'])
+  expect(await s1.read('diverged', 'word')).toEqual(['of s1'])
   expect(scene.events).toEqual(['VolumeDiverged'])
   expect(s2.sentBytes).toBeLessThan(50_000)
   await scene.until('it is reported', async () => (await s1.report()).diverged?.length === 1)
-})
-
-test('a copy starts one program on each server', async () => {
-  await scene.create('v', { policy: { everySeconds: 3600 } })
-  using spawn = spyOn(Bun, 'spawn')
-  let commands: string[] = []
-  // The first copies may overlap with the programs that set the volume up.
-  for (let round = 0; round < 10 && commands.length !== 2; round++) {
-    spawn.mockClear()
-    writeFileSync(s1.path('word'), `${round}`)
-    await s1.copyNow('s2')
-    await s2.untilHas('word', `${round}`)
-    await scene.until('the old version is deleted', () => [s1, s2].every((node) => node.snapshots('').length === 1))
-    commands = spawn.mock.calls.map(([command]) => String(command).replace(',-q', '').split(',', 2).join(' '))
-  }
-  expect(commands.sort()).toEqual(['btrfs receive', 'btrfs send'])
 })
 
 test('a broken transfer to another site resumes', async () => {

@@ -97,17 +97,6 @@ export function versionToSend(own: SendState, others: readonly SendState[]): Ver
   return others.some((other) => owedVersion(other, [own])) ? undefined : missing.at(-1)
 }
 
-/**
- * Snapshots hold on to overwritten data. At `low` the primary drops the bases of absent copies and sends early. At `critical` it
- * drops all versions, because a full resend is better than a write error in the pod.
- */
-export type Room = 'enough' | 'low' | 'critical'
-
-export function roomOf(freeBytes: number, sizeBytes: number): Room {
-  if (freeBytes < sizeBytes / 16 + 48 * 2 ** 20) return 'critical'
-  return freeBytes < sizeBytes / 6 + 96 * 2 ** 20 ? 'low' : 'enough'
-}
-
 /** Groups the volumes that have a pod in common, directly or through other volumes. */
 export function setOf(volume: string, podsByVolume: ReadonlyMap<string, readonly string[]>): string[] {
   const set = new Set([volume])

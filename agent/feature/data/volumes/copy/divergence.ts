@@ -1,9 +1,8 @@
 /** Keeps the writes that a failover left behind. They are never merged, and only a person deletes them. */
 import { type Lineage, namesOf, nextVersion } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
-import { assertNoNestedSubvolume, measureStream, runBtrfs } from './btrfs-stream.ts'
 import { compareVersions } from './decisions.ts'
-import { type Ledger, snapshotNames, snapshotPath } from './ledger.ts'
+import type { Ledger } from './ledger.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 const divergedPrefix = 'diverged-'
@@ -11,14 +10,13 @@ const divergedPrefix = 'diverged-'
 /** Turns a former primary into a copy. Its last writes become a version, which is later compared like any other. */
 export async function demote({ store, holder, held, run }: VolumeContext): Promise<void> {
   await store.edit(async (ledger, image) => {
-    await assertNoNestedSubvolume(holder.images, image)
     const parent = namesOf(ledger.versions).find((name) => name === ledger.head?.name)
     if (!parent || (await image.hasChangedSince(parent))) {
       const epoch = image.record.primaryEpoch ?? 0
       const last = nextVersion(ledger.head, { node: holder.nodeName, run, epoch, takenAtMs: Date.now() })
       await image.snapshot(last.name)
-      // Any snapshot, such as that of a backup, makes the volume look changed.
-      if (!parent || (await measureStream(holder.images, image, { name: last.name, parent })).changes > 0) {
+      // A volume can look changed although no file is.
+      if (!parent || !(await image.haveSameFiles({ name: last.name, parent }))) {
         ledger.versions.push(last)
         ledger.head = last
       }
@@ -34,18 +32,8 @@ export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledg
   const { remaining, diverged } = compareVersions(ledger.versions, primary)
   ledger.versions = remaining
   if (!diverged || diverged.name === ledger.lastDiverged) return
-  const { image } = held
   const name = `${divergedPrefix}${diverged.epoch}-${diverged.takenAtMs}`
-  if (!(await snapshotNames(image)).includes(name)) {
-    await runBtrfs(
-      holder.images,
-      'subvolume',
-      'snapshot',
-      '-r',
-      snapshotPath(image, diverged.name),
-      snapshotPath(image, name),
-    )
-  }
+  await held.image.snapshot(name, diverged.name)
   ledger.lastDiverged = diverged.name
   held.log.warn('writes that the primary lacks were kept as a diverged version', { snapshot: name })
   const message = `${holder.nodeName} has writes that the current primary lacks. They are kept as ${name} until you purge them. To read them, run \`skein volumes clone\` with --diverged.`
@@ -55,7 +43,7 @@ export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledg
 
 export async function divergedVersions(image: Image): Promise<{ snapshot: string; keptAtMs: number }[]> {
   const isDiverged = (name: string) => name.startsWith(divergedPrefix)
-  if (!(await snapshotNames(image)).some(isDiverged)) return []
+  if (!(await image.snapshotNames()).some(isDiverged)) return []
   const snapshots = (await image.snapshots()).filter(({ name }) => isDiverged(name))
   return snapshots.map(({ name, createdAtMs }) => ({ snapshot: name, keptAtMs: createdAtMs }))
 }

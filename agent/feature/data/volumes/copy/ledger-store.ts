@@ -3,7 +3,7 @@ import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { namesOf, versionPrefix } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
 import { deferMs, mayDefer } from './deferral.ts'
-import { type Ledger, readText, snapshotNames, withVersions, writeLedger } from './ledger.ts'
+import { type Ledger, readText, withVersions, writeLedger } from './ledger.ts'
 
 /** A hung disk must not keep the volume's holder from stopping. */
 const flushPatienceMs = 2000
@@ -68,7 +68,7 @@ export class LedgerStore {
   async #read(image: Image): Promise<{ text: string; current: Ledger }> {
     const text = await readText(image)
     if (this.#deferred?.image !== image || this.#deferred.text !== text) this.#deferred = undefined
-    return { text, current: withVersions(this.#deferred?.ledger ?? JSON.parse(text), await snapshotNames(image)) }
+    return { text, current: withVersions(this.#deferred?.ledger ?? JSON.parse(text), await image.snapshotNames()) }
   }
 
   async #store(image: Image, text: string, ledger: Ledger): Promise<void> {
@@ -91,8 +91,8 @@ export class LedgerStore {
   /** Reads the ledger again, because a failed write may or may not have replaced it. */
   async #deleteUnlisted(image: Image): Promise<void> {
     const listed = namesOf((await this.#read(image)).current.versions)
-    for (const name of await snapshotNames(image)) {
-      if (name.startsWith(versionPrefix) && !listed.includes(name)) await image.discardVersion(name)
+    for (const name of await image.snapshotNames()) {
+      if (name.startsWith(versionPrefix) && !listed.includes(name)) await image.deleteSnapshot(name)
     }
   }
 }

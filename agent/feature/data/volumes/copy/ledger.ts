@@ -1,12 +1,9 @@
-import { readdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 import type { Version } from '../decision/lineage.ts'
-import { readBlockFile, writeBlockFile } from '../image/block-file.ts'
 import type { Image } from '../image/image.ts'
 import type { CopyRecord } from './decisions.ts'
 import type { Freshness } from './lag.ts'
 
-/** Stored inside the image's filesystem, so that a mirror has it too and a full resend replaces it with the snapshots. */
+/** Stored in the image, so that a mirror has it too and a full resend replaces it with the snapshots. */
 export interface Ledger {
   /** Oldest first. A snapshot is listed only once it is whole and on disk. Reading leaves out those that were deleted. */
   versions: Version[]
@@ -25,16 +22,7 @@ export interface Ledger {
   isDamaged?: boolean
 }
 
-export const snapshotPath = (image: Image, name: string): string => join(dirname(image.dataPath), 'snapshots', name)
-export const snapshotNames = (image: Image): Promise<string[]> => readdir(snapshotPath(image, ''))
-const fileOf = (image: Image): string => join(dirname(image.dataPath), 'copies.json')
-
-export function readText(image: Image): Promise<string> {
-  return readBlockFile(fileOf(image)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error
-    return '{"versions":[]}'
-  })
-}
+export const readText = async (image: Image): Promise<string> => (await image.readLedger()) ?? '{"versions":[]}'
 
 export function withVersions(ledger: Ledger, present: string[]): Ledger {
   return { ...ledger, versions: ledger.versions.filter(({ name }) => present.includes(name)) }
@@ -42,9 +30,9 @@ export function withVersions(ledger: Ledger, present: string[]): Ledger {
 
 /** Without deferred changes. Fails if the image is not mounted. */
 export async function readLedger(image: Image): Promise<Ledger> {
-  return withVersions(JSON.parse(await readText(image)), await snapshotNames(image))
+  return withVersions(JSON.parse(await readText(image)), await image.snapshotNames())
 }
 
 export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {
-  await writeBlockFile(fileOf(image), JSON.stringify(ledger))
+  await image.writeLedger(JSON.stringify(ledger))
 }

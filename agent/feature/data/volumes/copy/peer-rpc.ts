@@ -4,6 +4,7 @@ import { TunnelReader } from '../../../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import type { Lineage, Version } from '../decision/lineage.ts'
+import type { StreamId } from '../image/image.ts'
 import type { Freshness } from './lag.ts'
 
 export interface Offer {
@@ -14,12 +15,6 @@ export interface Offer {
   keep: string[]
   /** The primary also reports the checks that find no change, so silence does not mean that the volume is idle. */
   reportsIdle?: boolean
-}
-
-/** A stream is identified by its snapshot and the parent against which it is incremental. */
-export interface StreamId {
-  name: string
-  parent?: string
 }
 
 export interface SpooledPart extends StreamId {
@@ -58,7 +53,7 @@ export const offerCall = new PeerCall<Offer, Inventory>('volume-copy-offer', sta
 export const idleCall = new PeerCall<Pick<Offer, 'volume' | 'freshness'>, void>('volume-copy-idle', 15_000)
 /** Asks the primary of an epoch for its lineage, and for an offer if the caller is a copy. */
 export const announceCall = new PeerCall<{ volume: string; epoch: number }, Lineage>('volume-copy-announce', 15_000)
-/** A `StreamHeader` as one line of JSON, then the output of `btrfs send`. The copy ends its direction when it is on disk. */
+/** A `StreamHeader` as one line of JSON, then the image's stream. The copy ends its direction when it is on disk. */
 export const streamPurpose = 'volume-copy-stream'
 
 const maxHeaderBytes = 256 * 1024
@@ -80,14 +75,4 @@ export async function readStream(tunnel: Tunnel): Promise<{ header: StreamHeader
     for (let chunk: Buffer | undefined = start.subarray(end + 1); chunk; chunk = await next()) yield chunk
   }
   return { header, body: body() }
-}
-
-/** Stops waiting when the signal aborts. The work itself goes on. */
-export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason)
-    signal.addEventListener('abort', abort)
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
-    if (signal.aborted) abort()
-  })
 }

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
+import { flushFilesystem } from '../../../../../mesh/program/program.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { noVersion } from '../decision/lineage.ts'
@@ -103,6 +104,9 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
       for (const part of [primaries.get(held.name), replica, scrubber]) part?.wake()
       diverged = await divergedVersions(held.image)
     },
+    // The machine stops the mirror process before it unmounts.
+    shutDown: async () =>
+      void (held.isPrimary && !held.image.record.isLayered && (await flushFilesystem(held.image.dataPath))),
     copyNow: async (nodes, signal) => primaries.get(held.name)?.copyNow(nodes, signal),
     isFlushed: (to) => primaries.get(held.name)?.isFlushed(to) ?? false,
     mayRetire: () => held.image.record.isLayered === true || replica.isCompared,

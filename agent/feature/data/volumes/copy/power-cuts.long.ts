@@ -1,12 +1,12 @@
 /** Power cuts of the primary, the copy or both under PostgreSQL and SQLite. SKEIN_POWER_CUTS sets their number. */
 import { expect, test } from 'bun:test'
-import { existsSync, writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { output } from '../../../../../test/lab/command.ts'
 import { SmallDisk } from '../../../../../test/lab/small-disk.ts'
-import { releaseImages } from '../image/loop.ts'
-import { readLedger, snapshotPath } from './ledger.ts'
+import { switchOff } from '../image/test/real-images.ts'
+import { readLedger } from './ledger.ts'
 import { Bank, type Counts } from './test/bank.ts'
 import { CopyScene, type SceneNode } from './test/copy-scene.ts'
 
@@ -14,11 +14,12 @@ const cuts = Number(process.env.SKEIN_POWER_CUTS ?? 20)
 const covers = (found: Counts, wanted: Counts) => found.every((count, index) => count >= wanted[index]!)
 const newestOn = async (node: SceneNode) => (await readLedger(node.image())).versions.at(-1)
 
-/** Checks a writable snapshot, so that recovery does not change the original. */
-async function check(bank: Bank, node: SceneNode, subvolume: string): Promise<Counts> {
-  const trial = snapshotPath(node.image(), 'trial')
-  await output(['btrfs', 'subvolume', 'snapshot', subvolume, trial])
-  return bank.check(trial).finally(() => node.image().deleteSnapshot('trial'))
+/** Checks a copy of the files, so that recovery does not change the original. */
+async function check(bank: Bank, node: SceneNode, snapshot?: string): Promise<Counts> {
+  const trial = `${node.directory}-trial`
+  await using folder = snapshot ? await node.image().openSnapshot(snapshot) : undefined
+  await output(['cp', '-a', folder?.path ?? node.image().dataPath, trial])
+  return bank.check(trial).finally(() => rmSync(trial, { recursive: true }))
 }
 
 /** Writes until a random moment, and then stops the disks. */
@@ -29,8 +30,6 @@ async function writeAndCut(
   isMidSend: boolean,
   cut: () => void,
 ) {
-  // The page cache below an image then acts as a disk's volatile cache, which only a flush empties.
-  for (const node of [primary, copy]) await output(['losetup', '--direct-io=off', await node.image().attach()])
   const history: { atMs: number; counts: Counts }[] = []
   const sample = () => history.push({ atMs: Date.now(), counts: bank.acknowledged() })
   const kill = bank.write(primary.image().dataPath)
@@ -77,7 +76,7 @@ test(`every copy passes the checks of both databases after each of ${cuts} power
       })
       await Promise.all([primary.stop(), copy.stop()])
       for (const node of victims) {
-        await releaseImages(node.directory)
+        await switchOff(node.directory)
         await disks.get(node)!.remount()
       }
       if (Bun.file(join(victims[0]!.directory, `unflushed-${round}`)).size === 0) totals.lostMarkers++
@@ -86,7 +85,7 @@ test(`every copy passes the checks of both databases after each of ${cuts} power
       await scene.until('the copy is mounted', async () => (await copy.report()).newest !== undefined)
       const version = (await newestOn(copy))!
       expect(version.sequence).toBeGreaterThanOrEqual(stored?.sequence ?? 1)
-      const copied = await check(bank, copy, snapshotPath(copy.image(), version.name))
+      const copied = await check(bank, copy, version.name)
       const last = history.at(-1)!
       const lostFromMs = (history.find(({ counts }) => !covers(copied, counts)) ?? last).atMs
       expect(lostFromMs).toBeGreaterThanOrEqual(version.takenAtMs)
@@ -97,10 +96,9 @@ test(`every copy passes the checks of both databases after each of ${cuts} power
       if (!failsOver) await primary.untilPrimary()
       else await scene.until('it is a copy', async () => (await primary.report()).lagSeconds !== undefined)
       // The primary loses nothing that it has acknowledged, even after a failover.
-      const [diverged] = primary.snapshots('diverged')
-      const own = diverged ?? primary.image().dataPath
-      expect(covers(existsSync(own) ? await check(bank, primary, own) : copied, last.counts)).toBe(true)
-      if (diverged) await output(['btrfs', 'subvolume', 'delete', '--commit-after', diverged])
+      const [diverged] = await primary.snapshots('diverged')
+      expect(covers(diverged || !failsOver ? await check(bank, primary, diverged) : copied, last.counts)).toBe(true)
+      if (diverged) await primary.image().deleteSnapshot(diverged)
       if (failsOver) [primary, copy] = [copy, primary]
 
       totals.midSend += Number(wasSending)
@@ -115,7 +113,7 @@ test(`every copy passes the checks of both databases after each of ${cuts} power
   } finally {
     for (const [node, disk] of disks) {
       await node.stop()
-      await releaseImages(node.directory)
+      await switchOff(node.directory)
       await disk.detach()
     }
     await scene.close()

@@ -1,6 +1,5 @@
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import type { HolderReport } from '../holder/report.ts'
-import { assertNoNestedSubvolume } from './btrfs-stream.ts'
 import { type SendState, setOf } from './decisions.ts'
 import type { Freshness } from './lag.ts'
 import { publishBehind, reportCopies } from './primary-status.ts'
@@ -27,8 +26,6 @@ export class Primary implements Sending {
   #isWoken = true
   /** The seal under which the last version was taken. */
   #finalSeal: string | undefined
-  /** The version at which the volume last had no nested subvolume. */
-  #inspected: string | undefined
   #error: string | undefined
 
   /** @param all this node's primaries, by volume */
@@ -138,7 +135,7 @@ export class Primary implements Sending {
       this.#snapshotter.skipCheck()
       if ((await store.load()).versions.length > 0) await this.#guard.dropAll()
       throw new Error(
-        'the image has no room for the snapshots that copies need: delete VolumeSnapshots or enlarge the PVC',
+        'there is no room for the snapshots that copies need: free disk space, delete VolumeSnapshots or enlarge the PVC',
       )
     }
     const everyMs = Math.min(spec.policy.everySeconds * 1000, room === 'low' ? hurriedMs : Number.POSITIVE_INFINITY)
@@ -169,12 +166,11 @@ export class Primary implements Sending {
       )
       return absent
     })
-    if (absent.length > 0) await this.#guard.dropped(absent)
-    else if (isShort) await this.#guard.reclaim()
+    if (absent.length > 0) this.#guard.dropped(absent)
   }
 
   async #copy(copies: string[], isDue: boolean): Promise<void> {
-    const { held, holder, store } = this.#context
+    const { held } = this.#context
     const { seal } = held
     const isFinal = seal !== undefined && seal !== this.#finalSeal
     if (isDue || isFinal) {
@@ -190,8 +186,6 @@ export class Primary implements Sending {
       if (!this.#senders.has(node)) this.#senders.set(node, new Sender(this.#context, this, node))
       this.#senders.get(node)!.wake()
     }
-    if (this.#inspected !== store.cached.head?.name) await assertNoNestedSubvolume(holder.images, held.image)
-    this.#inspected = store.cached.head?.name
     this.#finalSeal = seal
     if (isFinal) for (const node of copies) this.offerNow(node)
   }

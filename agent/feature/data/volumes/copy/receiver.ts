@@ -2,8 +2,8 @@ import { statfs } from 'node:fs/promises'
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { shortage } from '../../../../worker/disk-space/policy.ts'
 import type { Image } from '../image/image.ts'
+import { StreamError } from '../image/image-file.ts'
 import { succeeds } from '../image/program.ts'
-import { BtrfsError, receiveStream, runBtrfs } from './btrfs-stream.ts'
 import { streamRefusal } from './decisions.ts'
 import { duringTransfer } from './lag.ts'
 import { type Ledger, writeLedger } from './ledger.ts'
@@ -11,7 +11,7 @@ import type { StreamHeader } from './peer-rpc.ts'
 import { Spool } from './spool.ts'
 import type { VolumeContext } from './volume-context.ts'
 
-/** After this many streams in a row that btrfs could not apply, the copy asks for a full resend into a second image. */
+/** After this many streams in a row that the image could not apply, the copy asks for a full resend into a second image. */
 const maxFailures = 3
 /** How often a running transfer stores the copy's lag. */
 const noteEveryMs = 10_000
@@ -79,7 +79,7 @@ export class Receiver {
       this.failures = 0
       await this.spool.clear()
     } catch (error) {
-      if (error instanceof BtrfsError && stream.header.version) this.failures++
+      if (error instanceof StreamError && stream.header.version) this.failures++
       throw error
     } finally {
       this.#running = undefined
@@ -100,24 +100,21 @@ export class Receiver {
     const accept = async (ledger: Ledger, image: Image) => {
       signal.throwIfAborted()
       this.assertAccepted(from, epoch)
-      await (version ? image.acceptVersion(name) : image.acceptIncoming(name))
+      await image.acceptIncoming(name)
       if (version) ledger.versions = [...ledger.versions.filter((other) => other.name !== name), version]
       noteLag(ledger)
     }
     const { image } = held
-    await image.clearIncoming()
-    // The space of deleted snapshots is freed in the background.
-    if (this.failures > 0) await runBtrfs(holder.images, 'filesystem', 'sync', image.incomingPath)
     if (version && !parent && !(await this.#fitsBeside(header))) {
-      const neededBytes = imageBytesFor(image.record)
+      const neededBytes = image.record.filesystem ? header.usedBytes : imageBytesFor(image.record)
       if (!(await this.#hostHasRoom(neededBytes))) {
         throw new Error(
-          `${holder.nodeName} needs ${neededBytes / 2 ** 20} MiB for a full copy beside the old one: free some disk space`,
+          `${holder.nodeName} needs ${Math.ceil(neededBytes / 2 ** 20)} MiB for a full copy beside the old one: free some disk space`,
         )
       }
       await holder.images.replace(held.name, async (second) => {
         const ledger: Ledger = { versions: [], comparedEpoch }
-        await receiveStream(holder.images, second, whole, signal)
+        await second.receive(header, whole, signal)
         await accept(ledger, second)
         await writeLedger(second, ledger)
         // They would make the first image an orphan, which is also what happens if it is too damaged to delete them.
@@ -127,7 +124,7 @@ export class Receiver {
       return held.wake()
     }
     try {
-      await receiveStream(holder.images, image, whole, signal)
+      await image.receive(header, whole, signal)
       await store.edit(accept)
     } finally {
       await image.clearIncoming()
@@ -146,7 +143,7 @@ export class Receiver {
   async #fitsBeside({ usedBytes }: StreamHeader): Promise<boolean> {
     const { held, store } = this.#context
     if (this.needsSecondImage) return false
-    return store.cached.versions.length === 0 || (await held.image.usage()).freeBytes > usedBytes * 1.1 + 32 * 2 ** 20
+    return store.cached.versions.length === 0 || (await held.image.usage()).spareBytes > usedBytes * 1.1 + 32 * 2 ** 20
   }
 }
 

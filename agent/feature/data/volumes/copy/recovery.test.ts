@@ -1,6 +1,6 @@
 /** Disks that go back in time, and damaged blocks, on real images. */
 import { expect, setDefaultTimeout, test } from 'bun:test'
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { renameSync, rmSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { dataOnlyOn, unverifiedSuccessors } from '../control/node-removal.ts'
@@ -33,7 +33,6 @@ async function rollBack(logId: string): Promise<void> {
 }
 
 const untilError = (text: string) => scene.until(text, async () => (await s1.report()).error?.includes(text) ?? false)
-const divergedWords = () => s2.snapshots('diverged').map((path) => readFileSync(`${path}/word`, 'utf8'))
 
 test('a primary whose disk went back waits for its copy, and then for a person', async () => {
   await rollBack('reset')
@@ -44,7 +43,7 @@ test('a primary whose disk went back waits for its copy, and then for a person',
   expect(await s1.report()).toMatchObject({ isWaiting: true })
   scene.change(confirmPrimary(scene.state()))
   await s2.untilHas('word', 'monday')
-  expect(divergedWords()).toEqual(['tuesday'])
+  expect(await s2.read('diverged', 'word')).toEqual(['tuesday'])
 })
 
 test('a rollback that nobody has noticed does not overwrite the newer copy', async () => {
@@ -57,7 +56,7 @@ test('a rollback that nobody has noticed does not overwrite the newer copy', asy
   })
   s2.heal()
   await s2.untilHas('word', 'wednesday')
-  expect(divergedWords()).toEqual(['tuesday'])
+  expect(await s2.read('diverged', 'word')).toEqual(['tuesday'])
 })
 
 test('a holder is given up only when its successor has been verified', async () => {

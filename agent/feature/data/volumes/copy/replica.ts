@@ -1,12 +1,13 @@
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
+import { unlessAborted } from '../../../../../mesh/concurrency/unless-aborted.ts'
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { descendsFrom, type Lineage, type Version } from '../decision/lineage.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { candidateVersions, promotableVersion, type SetMember } from './decisions.ts'
 import { keepDiverged } from './divergence.ts'
 import { type CopyKnowledge, CurrentTimes, type Freshness, lossBoundSeconds, overdueMs } from './lag.ts'
-import { type Ledger, snapshotNames } from './ledger.ts'
-import { announceCall, type Inventory, type Offer, unlessAborted } from './peer-rpc.ts'
+import type { Ledger } from './ledger.ts'
+import { announceCall, type Inventory, type Offer } from './peer-rpc.ts'
 import { Receiver } from './receiver.ts'
 import type { VolumeContext } from './volume-context.ts'
 
@@ -73,7 +74,7 @@ export class Replica {
     const spooled = await this.receiver.spool.part()
     if (this.receiver.needsSecondImage) return { snapshots: [], candidates: [], spooled }
     return {
-      snapshots: await snapshotNames(held.image),
+      snapshots: await held.image.snapshotNames(),
       candidates,
       spooled,
     }

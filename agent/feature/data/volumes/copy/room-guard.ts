@@ -1,8 +1,6 @@
-import { statfs } from 'node:fs/promises'
 import type { Requeue } from '../../../../framework/reconciler.ts'
 import { namesOf } from '../decision/lineage.ts'
-import { runBtrfs } from './btrfs-stream.ts'
-import { type Room, roomOf } from './decisions.ts'
+import type { Room } from '../image/image.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 /** The free space is checked before a pod that writes at this rate can use it up. */
@@ -20,13 +18,9 @@ export class RoomGuard {
   /** Returns when to measure again. */
   async measure(): Promise<Requeue> {
     const { held } = this.#context
-    const { bavail, bsize } = await statfs(held.image.dataPath)
     const isWritten = held.seal === undefined && held.users().some(({ isWriter }) => isWriter)
-    const [freeBytes, { sizeBytes }] = [bavail * bsize, held.image.record]
-    this.room = isWritten ? roomOf(freeBytes, sizeBytes) : 'enough'
-    // Between two snapshots, a pod cannot use more new space than the volume's size.
-    if (roomOf(freeBytes - sizeBytes, sizeBytes) === 'enough') return undefined
-    return Math.max(isWritten ? 250 : 5000, freeBytes / writeBytesPerMs)
+    this.room = isWritten && held.volume.status.copies.length > 0 ? await held.image.room() : 'enough'
+    return Math.max(isWritten ? 250 : 5000, (await held.image.usage()).spareBytes / writeBytesPerMs)
   }
 
   /** Deletes every version. No sender may be running. */
@@ -36,17 +30,11 @@ export class RoomGuard {
       for (const name of namesOf(ledger.versions)) await image.deleteSnapshot(name)
       ledger.versions = []
     })
-    await this.dropped(this.#context.held.volume.status.copies)
+    this.dropped(this.#context.held.volume.status.copies)
   }
 
-  async dropped(nodes: readonly string[]): Promise<void> {
-    const message = `Snapshots were dropped to leave room for the pod, so ${nodes.join(', ')} will get a full copy. If this repeats, enlarge the PVC.`
+  dropped(nodes: readonly string[]): void {
+    const message = `Snapshots were dropped to leave room for the pod, so ${nodes.join(', ')} will get a full copy. If this repeats, free disk space or enlarge the PVC.`
     this.#context.held.event('Warning', 'CopyBaseDropped', message)
-    await this.reclaim()
-  }
-
-  /** Wakes the kernel's cleaner, which would otherwise free deleted snapshots only within 30 s. */
-  async reclaim(): Promise<void> {
-    await runBtrfs(this.#context.holder.images, 'filesystem', 'sync', this.#context.held.image.dataPath)
   }
 }

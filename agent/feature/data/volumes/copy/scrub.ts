@@ -1,19 +1,15 @@
-import { rm } from 'node:fs/promises'
 import type { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
-import { startProgram } from '../../../../../mesh/program/program.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
 import type { VolumeContext } from './volume-context.ts'
 
 const everyMs = 30 * 86_400_000
 /** How long a scrub counts as a verification. A drain may take this long. */
 const verifiedForMs = 3_600_000
-/** The exit status of `btrfs scrub` for errors that it could not repair. */
-const damagedStatus = 3
 
 export const damageMessage = (isPrimary: boolean): string =>
   `a scrub found damaged data in the image: check the disk; ${isPrimary ? 'promote a copy or restore a backup' : 'the copy is being replaced'}`
 
-/** Verifies the checksums of all data at idle I/O priority: once a month, and before another holder gives its data up. */
+/** Verifies the checksums of the data: once a month, and before another holder gives its data up. */
 export class Scrubs {
   isRequested = false
   /** By `performance.now()`. */
@@ -43,7 +39,7 @@ export class Scrubs {
     if (!this.isRequested && lastMs + everyMs > Date.now()) return lastMs + everyMs - Date.now()
     await this.turn.acquire(1, signal)
     const { image } = held
-    const isDamaged = await findsDamage(this.context, signal).finally(() => this.turn.release())
+    const isDamaged = await image.findsDamage(signal).finally(() => this.turn.release())
     // A full resend has replaced the image meanwhile.
     if (image !== held.image) return 0
     await store.edit((ledger) => Object.assign(ledger, { scrubbedAtMs: Date.now(), isDamaged }))
@@ -54,17 +50,4 @@ export class Scrubs {
     held.wake()
     return everyMs
   }
-}
-
-async function findsDamage({ held, holder }: VolumeContext, signal: AbortSignal): Promise<boolean> {
-  const command = await holder.images.btrfsCommand('scrub', 'start', '-B', '-f', held.image.incomingPath)
-  // Only SIGINT makes the program cancel the kernel's scrub.
-  const child = startProgram(command, { stderr: 'pipe', signal, killSignal: 'SIGINT' })
-  const [output, errors, status] = await Promise.all([child.stdout.text(), child.stderr.text(), child.exited])
-  // btrfs-progs 6.2 has no option to leave out its status file.
-  const [, filesystem] = / for ([0-9a-f-]{36})/.exec(output) ?? []
-  if (filesystem) await rm(`/var/lib/btrfs/scrub.status.${filesystem}`, { force: true })
-  signal.throwIfAborted()
-  if (status !== 0 && status !== damagedStatus) throw new Error(`btrfs scrub failed: ${errors.trim().slice(-300)}`)
-  return status === damagedStatus
 }

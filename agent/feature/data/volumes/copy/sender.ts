@@ -1,13 +1,14 @@
 import { siteOwnerOf } from '../../../../../api/object/volume-kind.ts'
 import { Backoff } from '../../../../../mesh/clock/backoff.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
+import { unlessAborted } from '../../../../../mesh/concurrency/unless-aborted.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { namesOf } from '../decision/lineage.ts'
 import { type SendState, versionToSend } from './decisions.ts'
 import type { Freshness } from './lag.ts'
-import { type Ledger, snapshotNames } from './ledger.ts'
-import { type Inventory, idleCall, offerCall, type StreamHeader, unlessAborted } from './peer-rpc.ts'
+import type { Ledger } from './ledger.ts'
+import { type Inventory, idleCall, offerCall, type StreamHeader } from './peer-rpc.ts'
 import { type Progress, runTransfer } from './transfer.ts'
 import type { VolumeContext } from './volume-context.ts'
 
@@ -174,7 +175,7 @@ export class Sender {
   async #userSnapshots(): Promise<string[]> {
     const { volume, image } = this.#context.held
     const taken = namesOf((volume.status.snapshots ?? []).filter(({ takenAt }) => takenAt))
-    return taken.length === 0 ? [] : (await snapshotNames(image)).filter((name) => taken.includes(name))
+    return taken.length === 0 ? [] : (await image.snapshotNames()).filter((name) => taken.includes(name))
   }
 
   async #next(ledger: Ledger): Promise<NextStream | undefined> {
@@ -202,9 +203,8 @@ export class Sender {
     await slots?.acquire(1, signal)
     try {
       const { usedBytes } = await held.image.usage()
-      this.progress = { sentBytes: 0 }
+      this.progress = { sentBytes: 0, totalBytes: next.parent ? undefined : usedBytes }
       await runTransfer({
-        programs: holder.images,
         image: held.image,
         header: {
           ...next,

@@ -97,7 +97,7 @@ export class Snapshotter {
   async #add(ledger: Ledger, takenAtMs: number, set: string[] | undefined): Promise<void> {
     const { held, holder, run } = this.#context
     const version = nextVersion(ledger.head, { node: holder.nodeName, run, epoch: this.#epoch, takenAtMs, set })
-    await held.image.takeVersion(version.name)
+    await held.image.snapshot(version.name)
     ledger.primary!.currentUntilMs = this.freshness().currentUntilMs
     ledger.versions.push(version)
     ledger.head = version

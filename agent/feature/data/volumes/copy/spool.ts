@@ -2,12 +2,13 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { SpooledPart, StreamId } from './peer-rpc.ts'
+import type { StreamId } from '../image/image.ts'
+import type { SpooledPart } from './peer-rpc.ts'
 
 const checkEveryBytes = 8 * 2 ** 20
 
 /**
- * Holds the received part of one stream on the host's disk, because `btrfs receive` cannot resume. It is never flushed: the sender
+ * Holds the received part of one stream on the host's disk, so that a transfer can resume. It is never flushed: the sender
  * compares its hash before it continues.
  */
 export class Spool {

@@ -3,7 +3,6 @@ import type { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { send, TunnelReader } from '../../../../../mesh/tunnel/tunnel-io.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import type { Image } from '../image/image.ts'
-import { measureStream, type Programs, sendStream } from './btrfs-stream.ts'
 import { type SpooledPart, type StreamHeader, stalled, stallMs } from './peer-rpc.ts'
 import { skipSpooled } from './spool.ts'
 
@@ -13,7 +12,6 @@ export interface Progress {
 }
 
 export interface Transfer {
-  programs: Programs
   image: Image
   header: StreamHeader
   spooled: SpooledPart | undefined
@@ -25,23 +23,10 @@ export interface Transfer {
   signal: AbortSignal
 }
 
-/** Measuring reads the metadata a second time, which is not worth it for a short transfer. */
-const measureAfterMs = 2000
-
 /** Sends one stream. Resolves when the receiver has the snapshot on disk. */
 export async function runTransfer(transfer: Transfer): Promise<void> {
-  const { programs, image, header, spooled, progress, signal } = transfer
-  const ended = new AbortController()
-  let measured: Promise<unknown> | undefined
-  const timer = setTimeout(() => {
-    measured = measureStream(programs, image, header, ended.signal).then(
-      ({ sizeBytes }) => Object.assign(progress, { totalBytes: sizeBytes }),
-      () => {
-        // Progress is then shown without a total.
-      },
-    )
-  }, measureAfterMs)
-  let stream = sendStream(programs, image, header, signal)
+  const { image, header, spooled, progress, signal } = transfer
+  let stream = image.send(header, signal)
   try {
     if (spooled?.name === header.name && spooled.parent === header.parent) {
       const beyond = await skipSpooled(stream, spooled)
@@ -50,13 +35,11 @@ export async function runTransfer(transfer: Transfer): Promise<void> {
         return await deliver({ ...transfer, header: { ...header, spoolFrom: spooled.sizeBytes } }, [beyond], stream)
       }
       await stream.return(undefined)
-      stream = sendStream(programs, image, header, signal)
+      stream = image.send(header, signal)
     }
     await deliver(transfer, stream)
   } finally {
-    clearTimeout(timer)
-    ended.abort()
-    await Promise.all([stream.return(undefined), measured])
+    await stream.return(undefined)
   }
 }
 

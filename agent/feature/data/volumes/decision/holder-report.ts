@@ -15,6 +15,8 @@ export interface HolderReport {
   epoch: number
   capacityBytes: number
   usedBytes?: number
+  /** The usage at which the filesystem is full. */
+  usableBytes?: number
   /** Of a copy: its newest whole snapshot. Absent until the first has arrived. */
   newest?: PlaceVersion & { takenAtMs: number }
   /**
@@ -67,4 +69,10 @@ export interface HolderReport {
   isDamaged?: boolean
   /** Why the node cannot do its part, and what to do. */
   error?: string
+}
+
+/** As `df` shows it in a pod. */
+export function usageOf(report: HolderReport | undefined): { capacityBytes: number; usedBytes: number } | undefined {
+  if (report?.usedBytes === undefined) return undefined
+  return { capacityBytes: report.usableBytes ?? report.capacityBytes, usedBytes: report.usedBytes }
 }

@@ -47,7 +47,8 @@ export async function shelve(held: HeldState): Promise<void> {
   held.servedEpoch = held.appliedBytes = undefined
   await held.stopHooks()
   await held.image.note(timelineNote(held))
-  await held.image.shelve()
+  await held.image.note({ isShelved: true })
+  await held.image.close()
 }
 
 /** Frees disk space for this volume's image, or throws why that is not possible. */

@@ -49,6 +49,11 @@ async function leaveMirror(held: HeldState): Promise<void> {
 /** Creates the image if this node needs one. */
 export async function provideImage(held: HeldState): Promise<void> {
   const before = held.role
+  if (held.record && (await held.image.hasFailed?.())) {
+    held.log.warn('the mirror process has closed the image; restarting the pods, and mounting the volume again')
+    await held.killUsers()
+    await held.unmount()
+  }
   if (held.volume.spec.mode === 'copied') await leaveMirror(held)
   if (before !== held.role) throw new Error("this node's role has changed")
   const { name, role, parts } = held
@@ -76,10 +81,11 @@ export async function provideImage(held: HeldState): Promise<void> {
   }
   if (held.record || status.trashedAt) return
   if (role === 'primary' && status.populated) throw missingData(held)
-  const { mode, claim, sizeBytes } = spec
+  const { mode, filesystem, claim, sizeBytes } = spec
   const isNewMirror = (mode === 'copied' && role === 'mirror') || undefined
-  await makeRoom(held, imageBytesFor({ sizeBytes }))
-  await parts.images.create({ volume: name, mode, claim, sizeBytes, epoch: status.epoch, isLayered, isNewMirror })
+  await makeRoom(held, imageBytesFor(spec))
+  const { epoch } = status
+  await parts.images.create({ volume: name, mode, filesystem, claim, sizeBytes, epoch, isLayered, isNewMirror })
   held.startHooks()
 }
 

@@ -17,7 +17,12 @@ export class PrimaryMode {
 
   /** Otherwise a pod's successor could mount the volume before the holder has noticed the gap. */
   get delaysMounts(): boolean {
-    return this.#isDue && !this.#isUsed
+    return (this.#isDue || this.#growsOffline) && !this.#isUsed
+  }
+
+  get #growsOffline(): boolean {
+    const { held } = this
+    return held.isPrimary && !held.seal && held.image.growsAtNextMount === true
   }
 
   get #isUsed(): boolean {
@@ -27,6 +32,13 @@ export class PrimaryMode {
   /** As `lead`, with the mirror where it is wanted. */
   async lead(): Promise<number | undefined> {
     const { held } = this
+    if (this.#growsOffline && !this.#isUsed) await held.unmount()
+    else if (this.#growsOffline)
+      held.event(
+        'Normal',
+        'FileSystemResizePending',
+        `Restart the pods: Skein lacks CAP_SYS_RESOURCE on ${held.parts.nodeName}, so it cannot grow a volume in use.`,
+      )
     const epoch = await this.#leadAsPossible().catch((error: unknown) => {
       this.#isDue = false
       throw error

@@ -9,7 +9,7 @@ const patienceMs = 1000
 /** Builds a volume's report on demand. It answers in time even while the filesystem is frozen. */
 export class ReportCache {
   #ofPlugins: Partial<HolderReport> = {}
-  #usedBytes: number | undefined
+  #usage: Pick<HolderReport, 'usedBytes' | 'usableBytes'> = {}
   #fault: string | undefined
   #measuring: Promise<void> | undefined
   #expiresMs = 0
@@ -49,7 +49,8 @@ export class ReportCache {
 
   async #measure(): Promise<void> {
     const { held } = this
-    this.#usedBytes = held.record && held.image.isMounted ? (await held.image.usage()).usedBytes : undefined
+    const usage = held.record && held.image.isMounted ? await held.image.usage() : undefined
+    this.#usage = { usedBytes: usage?.usedBytes, usableBytes: usage?.usableBytes }
   }
 
   #build(): HolderReport[] {
@@ -67,7 +68,7 @@ export class ReportCache {
         epoch: record?.epoch ?? 0,
         primaryEpoch: record?.primaryEpoch,
         capacityBytes: record?.sizeBytes ?? 0,
-        ...(record && { usedBytes: this.#usedBytes, ...this.#ofPlugins }),
+        ...(record && { ...this.#usage, ...this.#ofPlugins }),
         ...(isMissing && role === 'primary' && { missing: true }),
         ...(isWaiting && role === 'primary' && { isWaiting }),
         ...(record?.uncheckedEpoch !== undefined && { isUnchecked: true }),

@@ -1,18 +1,22 @@
-/**
- * A volume on one node: a fully allocated file with its own btrfs. The filesystem's top level has the writable subvolume `data`
- * (only on a primary or a former primary), read-only subvolumes in `snapshots/`, and unfinished ones in `incoming/`.
- */
+/** A volume on one node: its blocks, its snapshots, and on a primary or a former primary its writable `data`. */
 import type { VolumeMode, VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+import type { FilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
+import type { MirrorProcess } from '../mirror/node/process.ts'
+
+export interface ImageHost {
+  programs(): Promise<FilesystemPrograms>
+  mirrorProcess: Pick<MirrorProcess, 'attach' | 'start' | 'volumes'>
+}
 
 /** Stored beside the image file, and always written durably before the change that it announces. */
 export interface ImageRecord {
-  /** 2 once the mirror process has had the image. Release 0.6.0 would put DRBD on it, and refuses this format. */
-  format: 1 | 2
+  /** 3 for ext4. 2 for btrfs once the mirror process has had the image. Release 0.6.0 refuses both. */
+  format: 1 | 2 | 3
   volume: string
   mode: VolumeMode
   filesystem?: VolumeSpec['filesystem']
   claim: VolumeSpec['claim']
-  /** The claim's size, for which the file is allocated. */
+  /** The claim's size, for which the file has its length. */
   sizeBytes: number
   /** The highest epoch that this image has seen. It never decreases. */
   epoch: number
@@ -36,7 +40,7 @@ export interface ImageRecord {
   isShelved?: boolean
   /** `shelve` has finished. */
   isTrimmed?: boolean
-  /** Whether the file has a filesystem. */
+  /** Whether the image has been mounted. A btrfs has been created before that. */
   isFormatted?: boolean
   /** The file is below a mirror, and must not be mounted directly. */
   isLayered?: boolean
@@ -52,20 +56,33 @@ export interface ImageRecord {
 
 export interface Snapshot {
   name: string
-  path: string
-  uuid: string
-  /** Set if `btrfs receive` completed it: the UUID of the original. */
-  receivedUuid?: string
   /** When it was created on this node. */
   createdAtMs: number
 }
 
-export interface ImageUsage {
-  /** Of `data`, or of the whole filesystem if there is no `data`. */
-  usedBytes: number
-  /** What the filesystem has left for data and snapshots together. */
-  freeBytes: number
+/** A snapshot's files, in a folder that is named after it. */
+export type SnapshotFolder = AsyncDisposable & { path: string }
+
+/** A stream is identified by its snapshot and the parent against which it is incremental. */
+export interface StreamId {
+  name: string
+  parent?: string
 }
+
+export interface ImageUsage {
+  /** Of `data`, or of the whole image if there is no `data`. */
+  usedBytes: number
+  /** The usage at which `data` is full, if that is less than the claim's size. */
+  usableBytes?: number
+  /** What is left for further snapshots. */
+  spareBytes: number
+}
+
+/**
+ * Snapshots hold on to overwritten data. At `low` the primary drops the bases of absent copies and sends early. At `critical` it
+ * drops all versions, because a full resend is better than a pod that cannot write.
+ */
+export type Room = 'enough' | 'low' | 'critical'
 
 /** Everything from `hasData` on needs the image to be mounted. Changes are on disk when their promises resolve, except where noted. */
 export interface Image {
@@ -73,31 +90,31 @@ export interface Image {
   /** On the host's filesystem, and deleted with the image. Plug-ins may keep files here. */
   readonly directory: string
   readonly dataPath: string
-  /** For subvolumes that are being received or filled. */
-  readonly incomingPath: string
   readonly isMounted: boolean
   /** `mount` has finished in this process. Until then `hasData` is false, even if the kernel lists the mount. */
   readonly isOpen: boolean
+  /** Writes wait for room on the host's disk. */
+  readonly isDiskFull?: boolean
+  /** The filesystem is smaller than the image, and this host cannot grow it while it is mounted. */
+  readonly growsAtNextMount?: boolean
   /** Why a mounted image no longer stores writes. Does not touch the image's filesystem, which may be frozen. */
   fault(): string | undefined
+  /** Whether an image without a mirror has lost its device, so that it only returns errors until it is mounted again. */
+  hasFailed?(): Promise<boolean>
   /** Merges `notes` by key. Rejects a lower epoch. */
-  note(change: Partial<Omit<ImageRecord, 'volume'>>): Promise<void>
-  /** Returns the loop device, which is reused if it exists. */
-  attach(): Promise<string>
-  /** Mounts the loop device or a `device` above it, after mkfs unless `record.isFormatted`. Adopts an existing mount. */
+  note(change: Partial<ImageRecord>): Promise<void>
+  /** Mounts the image, or the `device` of a mirror above it. Adopts an existing mount. */
   mount(device?: string): Promise<void>
   unmount(): Promise<void>
-  /** Unmounts, and detaches the loop devices of all files in `directory`. */
+  /** Unmounts, and detaches the image's own loop device. */
   close(): Promise<void>
-  /** Returns the filesystem's unused space to the host, and closes the image. Not for an image below a mirror. */
-  shelve(): Promise<void>
-  /** Allocates the whole file of a shelved image again, or rejects. `attach` does this too. */
+  /** Allocates the whole file of a shelved image again, or rejects. `mount` does this too. */
   reserve(): Promise<void>
-  /** The file's length, and the space that it takes on the host. */
+  /** The file's length, and the space that the image and its snapshots take on the host. */
   diskUsage(): Promise<{ fileBytes: number; allocatedBytes: number }>
-  /** Grows the file and the loop device for a claim of this size. Never shrinks. */
+  /** Grows the file for a claim of this size. Never shrinks. */
   allocate(sizeBytes: number): Promise<void>
-  /** Grows the filesystem to its device, and limits `data` to this size. Does nothing and returns false if the device is too small. */
+  /** Grows the filesystem to this size, which is allocated. Returns false if that has to wait. */
   resize(sizeBytes: number): Promise<boolean>
 
   hasData(): boolean
@@ -106,35 +123,39 @@ export interface Image {
   deleteData(): Promise<void>
   /** Oldest first. */
   snapshots(): Promise<Snapshot[]>
-  /** A read-only snapshot of `data`. Returns the existing one if the name is taken. */
-  snapshot(name: string): Promise<Snapshot>
+  /** Cheaper than `snapshots`. */
+  snapshotNames(): Promise<string[]>
+  /** Takes a snapshot of `data`, or of the snapshot `sameAs`. Does nothing if the name is taken. */
+  snapshot(name: string, sameAs?: string): Promise<void>
   /** Does nothing if there is no such snapshot. */
   deleteSnapshot(name: string): Promise<void>
+  openSnapshot(name: string): Promise<SnapshotFolder>
   /** Whether `data` may differ from a snapshot that was taken of it, or from which it was created. Writes nothing if idle. */
   hasChangedSince(name: string): Promise<boolean>
-  /** False if `data` certainly contains no other subvolume. */
-  mayHaveNestedSubvolume(): Promise<boolean>
-  /** Moves a completely received subvolume from `incoming/` to `snapshots/`. Rejects an incomplete one. */
+  haveSameFiles(snapshots: Required<StreamId>): Promise<boolean>
+  /** Gives the same bytes each time. Only an image of the same filesystem can receive them. */
+  send(id: StreamId, signal?: AbortSignal): AsyncGenerator<Uint8Array>
+  /** For an image without `data`. No snapshot changes, and a power cut may undo it. */
+  receive(id: StreamId, stream: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>
+  /** Makes what was received last a snapshot. Rejects if it is incomplete. */
   acceptIncoming(name: string): Promise<void>
   clearIncoming(): Promise<void>
+  /** One text that a mirror has too, and that no snapshot or stream contains. */
+  readLedger(): Promise<string | undefined>
+  writeLedger(text: string): Promise<void>
   usage(): Promise<ImageUsage>
-
-  // Cheaper variants for versions, which count only while a ledger lists them.
-
-  /** Like `snapshot`, for a name that is not taken. */
-  takeVersion(name: string): Promise<void>
-  /** Like `acceptIncoming`, but a failure may leave a damaged snapshot, and a power cut may leave the subvolume in `incoming/` too. */
-  acceptVersion(name: string): Promise<void>
-  /** Like `deleteSnapshot`, but a power cut may undo it. */
-  discardVersion(name: string): Promise<void>
+  room(): Promise<Room>
+  /** Reads the data, and compares it with its checksums. */
+  findsDamage(signal: AbortSignal): Promise<boolean>
 }
 
 export type NewImage = Pick<
   ImageRecord,
-  'volume' | 'mode' | 'claim' | 'sizeBytes' | 'epoch' | 'isLayered' | 'isNewMirror'
+  'volume' | 'mode' | 'filesystem' | 'claim' | 'sizeBytes' | 'epoch' | 'isLayered' | 'isNewMirror'
 >
 
 export interface ImageStore {
+  readonly host: ImageHost
   /** False if the disk is absent. The store then has no images, and creates none. */
   readonly isAvailable: boolean
   list(): Image[]
@@ -154,8 +175,4 @@ export interface ImageStore {
    * that the second lacks, it is kept as an orphan. The second starts with the notes of the first.
    */
   replace(volume: string, fill: (second: Image) => Promise<void>): Promise<Image>
-  /** The command line that runs the bundled `btrfs` with these arguments. */
-  btrfsCommand(...args: string[]): Promise<string[]>
-  /** The same for `btrfstune`. */
-  tuneCommand(...args: string[]): Promise<string[]>
 }

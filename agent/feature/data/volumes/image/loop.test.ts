@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { until } from '../../../../../test/lab/until.ts'
-import { allocateFile, attachLoop, loopsBelow, releaseImages } from './loop.ts'
+import { allocateFile, attachLoop } from './btrfs/allocation.ts'
+import { loopsBelow, releaseImages } from './loop.ts'
 
 test("the loop device of another mount namespace's file with the same path is left alone", async () => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'skein-loops-')))

@@ -9,7 +9,7 @@ const recordFile = (directory: string): string => join(directory, 'record.json')
 /** Unknown fields are kept. Rejects a record that is damaged or of a later format. */
 export async function readRecord(directory: string): Promise<ImageRecord> {
   const record = JSON.parse(await readFile(recordFile(directory), 'utf8')) as ImageRecord
-  if (record.format > 2) throw new Error(`it has format ${record.format}, which needs a newer release of Skein`)
+  if (record.format > 3) throw new Error(`it has format ${record.format}, which needs a newer release of Skein`)
   const { format, volume, claim, epoch, sizeBytes } = record
   if (typeof volume === 'string' && claim && [format, epoch, sizeBytes].every(Number.isSafeInteger)) return record
   throw new Error('it lacks required fields')

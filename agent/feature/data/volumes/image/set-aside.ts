@@ -23,7 +23,7 @@ export const isUnopened = (image: Image): boolean =>
   image.record.volume === basename(image.directory) && image.record.notes?.mirror !== undefined
 
 /**
- * Turns a closed former mirror into a plain image with a new UUID, without which it could not be mounted beside its volume.
+ * Turns a closed former mirror into a plain image. A btrfs gets a new UUID, without which it could not be mounted beside its volume.
  * The caller then removes the mirror's note, so that a crash repeats this.
  */
 export async function makePlain(images: ImageStore, image: Image, snapshot?: string): Promise<void> {
@@ -35,7 +35,8 @@ export async function makePlain(images: ImageStore, image: Image, snapshot?: str
   } finally {
     await image.close()
   }
-  await runDiskProgram(await images.tuneCommand('-m', imageFileIn(image.directory)))
+  if (image.record.filesystem) return
+  await runDiskProgram([...(await images.host.programs()).btrfstune, '-m', imageFileIn(image.directory)])
 }
 
 /** Gives such an image a snapshot that can be cloned. */

@@ -1,14 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'bun:test'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
-import { runDiskProgram } from '../../../../../mesh/program/program.ts'
+import { flushFilesystem, runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
-import { bindSubPath } from '../../../../worker/volume/filesystem/sub-path.ts'
-import type { Image } from './image.ts'
+import { until } from '../../../../../test/lab/until.ts'
+import type { Image, StreamId } from './image.ts'
 import { loopsBelow } from './loop.ts'
-import { succeeds } from './program.ts'
-import { type RealImages, realImages } from './test/real-images.ts'
+import { killMirrorProcess, type RealImages, realImages } from './test/real-images.ts'
 
 const mib = 2 ** 20
 let images: RealImages
@@ -20,74 +19,92 @@ afterEach(() => images.close())
 const write = ({ dataPath }: Image, content: string | Buffer) => writeFileSync(join(dataPath, 'file'), content)
 const read = ({ dataPath }: Image) => readFileSync(join(dataPath, 'file'), 'utf8')
 const messageOf = async (work: Promise<unknown>) => String(await failureOf(work))
+const { signal } = new AbortController()
 
-test('a full volume can be snapshotted, emptied and grown, and stays allocated', async () => {
+test('a full volume can be snapshotted, emptied and grown, and takes only the space that it uses', async () => {
   const image = await images.mounted('a')
   await image.createData()
-  await image.resize(32 * mib)
-  const fill = () => runDiskProgram(['dd', 'if=/dev/zero', `of=${image.dataPath}/file`, 'bs=1M', 'count=48'])
-  expect(await messageOf(fill())).toContain('quota exceeded')
+  const allocatedMib = async () => (await image.diskUsage()).allocatedBytes / mib
+  expect(await allocatedMib()).toBeLessThan(1)
+  const fill = () => runDiskProgram(['dd', 'if=/dev/urandom', `of=${image.dataPath}/file`, 'bs=1M', 'count=40'])
+  expect(await messageOf(fill())).toContain('No space left')
   await image.snapshot('full')
-  expect((await image.usage()).usedBytes).toBeWithin(32 * mib, 41 * mib)
+  expect(statfsSync(image.dataPath).bavail).toBeLessThan(256)
+  const content = readFileSync(join(image.dataPath, 'file'))
   rmSync(join(image.dataPath, 'file'))
+  await flushFilesystem(image.dataPath)
+  {
+    await using folder = await image.openSnapshot('full')
+    expect(content.equals(readFileSync(join(folder.path, 'file')))).toBe(true)
+  }
+  await image.deleteSnapshot('full')
+  await until('the space has returned', async () => (await allocatedMib()) < 2)
   await image.allocate(64 * mib)
-  await image.resize(64 * mib)
+  if (!(await image.resize(64 * mib))) await image.unmount().then(() => image.mount())
   await fill()
-  await succeeds(runDiskProgram(['fstrim', image.dataPath]))
-  expect(statSync(join(image.directory, 'image')).blocks * 512).toBeGreaterThanOrEqual(
-    imageBytesFor({ sizeBytes: 64 * mib }),
-  )
 }, 60_000)
 
-test('a new subPath in a volume that is over its limit says that the volume is full', async () => {
-  const image = await images.mounted('a')
-  await image.createData()
-  await image.resize(32 * mib)
-  await runDiskProgram(['btrfs', 'quota', 'rescan', '-w', image.dataPath])
-  write(image, Buffer.alloc(12 * mib))
-  await image.snapshot('committed')
-  // A write that fails at the limit can leave enough room for a directory.
-  await image.resize(mib)
-  const bound = bindSubPath(image.dataPath, 'new', join(images.directory, 'target'))
-  expect(await messageOf(bound)).toContain('the volume is full (EDQUOT)')
-}, 60_000)
-
-test.each([false, true])(
-  'detects unflushed changes, and accepts only whole snapshots; layered: %p',
-  async (isLayered) => {
-    const [primary, copy] = await Promise.all([images.mounted('a'), images.mounted('b')])
-    for (const image of [primary, copy]) await image.note({ isLayered })
+test.each(['ext4', undefined] as const)(
+  'detects unflushed changes, and accepts only whole snapshots: %p',
+  async (filesystem) => {
+    const [primary, copy] = await Promise.all([
+      images.mounted('a', { filesystem }),
+      images.mounted('b', { filesystem }),
+    ])
     await primary.createData()
     await primary.resize(32 * mib)
-    const stream = join(images.directory, 'stream')
-    let parent: string[] = []
-    for (const name of ['one', 'two']) {
-      write(primary, name)
+    for (const id of [{ name: 'one' }, { name: 'two', parent: 'one' }] satisfies StreamId[]) {
+      write(primary, id.name)
       expect(await primary.hasChangedSince('one')).toBe(true)
-      const { path, uuid } = await primary.snapshot(name)
-      await runDiskProgram(['btrfs', 'send', '-f', stream, ...parent, path])
-      await runDiskProgram(['btrfs', 'receive', '--chroot', '-f', stream, copy.incomingPath])
-      await copy.acceptIncoming(name)
-      expect((await copy.snapshots()).at(-1)).toMatchObject({ receivedUuid: uuid })
-      expect(read(primary)).toBe(name)
-      expect(await primary.hasChangedSince(name)).toBe(false)
-      parent = ['-p', path]
+      await primary.snapshot(id.name)
+      await copy.receive(id, primary.send(id), signal)
+      await copy.acceptIncoming(id.name)
+      expect(await primary.hasChangedSince(id.name)).toBe(false)
     }
-    await runDiskProgram(['btrfs', 'subvolume', 'create', join(copy.incomingPath, 'three')])
+    // Only the journal has this change at first.
+    renameSync(join(primary.dataPath, 'file'), join(primary.dataPath, 'renamed'))
+    expect(await primary.hasChangedSince('two')).toBe(true)
+    write(primary, randomBytes(3 * mib))
+    await primary.snapshot('three')
+    const three = { name: 'three', parent: 'two' }
+    expect(await primary.haveSameFiles(three)).toBe(false)
+    const half = Buffer.concat(await Array.fromAsync(primary.send(three))).subarray(0, 2 * mib)
+    await failureOf(copy.receive(three, new Blob([half]).stream(), signal))
     expect(await messageOf(copy.acceptIncoming('three'))).toContain('not received completely')
-    mkdirSync(join(copy.incomingPath, 'four'))
-    expect(await messageOf(copy.acceptIncoming('four'))).toContain('not received completely')
-    expect(await primary.mayHaveNestedSubvolume()).toBe(isLayered)
-    await runDiskProgram(['btrfs', 'subvolume', 'create', join(primary.dataPath, 'nested')])
-    expect(await primary.mayHaveNestedSubvolume()).toBe(true)
-    expect(await messageOf(copy.deleteSnapshot('../data'))).toContain('not a valid name')
+    expect(await messageOf(copy.snapshot('../data', 'one'))).toContain('not a valid name')
     await copy.createData('two')
     await copy.resize(32 * mib)
-    expect([read(copy), await copy.hasChangedSince('two')]).toEqual(['two', false])
-    expect((await copy.snapshots())[0]!.createdAtMs).toBeGreaterThan(0)
+    expect([read(copy), await copy.hasChangedSince('two'), await copy.findsDamage(signal)]).toEqual([
+      'two',
+      false,
+      false,
+    ])
   },
   60_000,
 )
+
+test('no snapshot of a btrfs volume leaves out a subvolume', async () => {
+  const image = await images.mounted('a', { filesystem: undefined })
+  await image.createData()
+  await runDiskProgram(['btrfs', 'subvolume', 'create', join(image.dataPath, 'docker')])
+  expect(await messageOf(image.snapshot('one'))).toContain('"docker" in the volume')
+}, 60_000)
+
+test('an image whose mirror process has died is mounted again with its snapshots', async () => {
+  const image = await images.mounted('a')
+  await image.createData()
+  write(image, 'kept')
+  await image.snapshot('one')
+  killMirrorProcess(images.directory)
+  await until('it has failed', () => image.hasFailed!())
+  await image.unmount()
+  await image.mount()
+  expect([read(image), await image.snapshotNames(), await image.hasChangedSince('one')]).toEqual([
+    'kept',
+    ['one'],
+    false,
+  ])
+}, 60_000)
 
 test('a restart adopts the mount and drops an unfinished replacement; a finished one keeps unsent data', async () => {
   const first = await images.mounted('a', { epoch: 2 })
@@ -111,9 +128,9 @@ test('reads format 1, and leaves an image of a later format alone', async () => 
   writeFileSync(join(folder, 'image'), '')
   const { record } = (await images.reopen()).get('pvc-1')!
   expect(record).toMatchObject({ epoch: 3, primaryEpoch: 3, sealedAt: '812' })
-  writeFileSync(join(folder, 'record.json'), '{"format":3}')
+  writeFileSync(join(folder, 'record.json'), '{"format":4}')
   expect(await messageOf((await images.reopen()).create(record))).toContain('needs a newer release')
-  expect(await messageOf(images.mounted('b', { sizeBytes: 2 ** 50 }))).toContain('free some disk space')
+  expect(await messageOf(images.mounted('b', { sizeBytes: 2 ** 50 }))).toContain('larger than')
   expect(readdirSync(images.directory)).toEqual(['pvc-1.1'])
 })
 

@@ -1,18 +1,17 @@
 import { existsSync, lstatSync } from 'node:fs'
-import { mkdir, readdir, stat } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { removeDurably } from '../../../../../mesh/identity/private-file.ts'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
-import type { FilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
-import { BtrfsImage } from './btrfs-image.ts'
-import type { Image, ImageRecord, ImageStore, NewImage } from './image.ts'
-import { imageFileIn } from './image-file.ts'
-import { allocateFile, releaseImages } from './loop.ts'
+import { BtrfsImage } from './btrfs/btrfs-image.ts'
+import { Ext4Image } from './ext4/ext4-image.ts'
+import type { Image, ImageHost, ImageRecord, ImageStore, NewImage } from './image.ts'
+import { checkedName, imageFileIn } from './image-file.ts'
+import { releaseImages } from './loop.ts'
+import { succeeds } from './program.ts'
 import { readRecord, writeRecord } from './record.ts'
-import { checkedName } from './subvolumes.ts'
 
 export const isDiverged = ({ name }: { name: string }): boolean => name.startsWith('diverged')
 export const isUserSnapshot = ({ name }: { name: string }): boolean => name.startsWith('user-')
@@ -23,33 +22,23 @@ export const isUserSnapshot = ({ name }: { name: string }): boolean => name.star
  */
 export class DiskImageStore implements ImageStore {
   readonly unreadable = new Map<string, string>()
-  readonly #images = new Map<string, BtrfsImage>()
+  readonly #images = new Map<string, Image>()
   readonly #unreadableFolders = new Map<string, string>()
   readonly #mutex = new KeyedMutex()
   #serial = 0
 
   private constructor(
     private readonly directory: OwnDirectory | undefined,
-    private readonly programs: () => Promise<FilesystemPrograms>,
-    private readonly isOnOwnDisk: boolean,
+    readonly host: ImageHost,
   ) {}
 
-  /**
-   * Deletes what a crash left unfinished. Mounts nothing.
-   *
-   * @param agentDirectory is on the disk without which the agent cannot run.
-   */
-  static async open(
-    directory: string,
-    programs: () => Promise<FilesystemPrograms>,
-    agentDirectory = directory,
-  ): Promise<DiskImageStore> {
+  /** Deletes what a crash left unfinished. Mounts nothing. */
+  static async open(directory: string, host: ImageHost): Promise<DiskImageStore> {
     const isDiskAbsent = !existsSync(directory) && lstatSync(directory, { throwIfNoEntry: false })?.isSymbolicLink()
-    if (isDiskAbsent) return new DiskImageStore(undefined, programs, true)
+    if (isDiskAbsent) return new DiskImageStore(undefined, host)
     await mkdir(dirname(directory), { recursive: true, mode: 0o750 })
     await mkdir(directory, { recursive: true, mode: 0o700 })
-    const isOnOwnDisk = (await stat(directory)).dev !== (await stat(agentDirectory)).dev
-    const store = new DiskImageStore(new OwnDirectory(directory), programs, isOnOwnDisk)
+    const store = new DiskImageStore(new OwnDirectory(directory), host)
     const names = (await readdir(directory)).filter((name) => serialOf(name) > 0)
     for (const name of names.sort((a, b) => serialOf(a) - serialOf(b))) await store.#load(name)
     return store
@@ -77,7 +66,7 @@ export class DiskImageStore implements ImageStore {
     return this.#mutex.run(volume, async () => {
       if (this.unreadable.has(volume)) throw new Error(this.unreadable.get(volume))
       if (this.#images.has(volume)) throw new Error(`this node already has an image of ${volume}`)
-      return this.#build({ ...wanted, format: 1 }, async () => {})
+      return this.#build({ ...wanted, format: wanted.filesystem ? 3 : 1 }, async () => {})
     })
   }
 
@@ -110,8 +99,9 @@ export class DiskImageStore implements ImageStore {
     return this.#mutex.run(volume, async () => {
       const first = this.#images.get(volume)
       if (!first) throw new Error(`this node has no image of ${volume}`)
-      const { format, mode, claim, sizeBytes, epoch, notes, primaryEpoch } = first.record
-      const second = await this.#build({ format, volume, mode, claim, sizeBytes, epoch, notes }, async (image) => {
+      const { format, mode, filesystem, claim, sizeBytes, epoch, notes, primaryEpoch } = first.record
+      const record = { format, volume, mode, filesystem, claim, sizeBytes, epoch, notes }
+      const second = await this.#build(record, async (image) => {
         await image.mount()
         await fill(image)
         const now = first.record
@@ -122,32 +112,24 @@ export class DiskImageStore implements ImageStore {
       })
       // An image that cannot be read may hold anything.
       if (await holdsMoreThan(first, second).catch(() => true)) await this.#keepAsOrphan(first)
-      else await this.#delete(first.directory)
+      else await this.#discard(first)
       return second
     })
-  }
-
-  async btrfsCommand(...args: string[]): Promise<string[]> {
-    return [...(await this.programs()).btrfs, ...args]
-  }
-
-  async tuneCommand(...args: string[]): Promise<string[]> {
-    return [...(await this.programs()).btrfstune, ...args]
   }
 
   async #build(record: ImageRecord, fill: (image: Image) => Promise<void>): Promise<Image> {
     // Otherwise the folder would be created on the disk below the mount point.
     if (!existsSync(this.own.path)) throw new Error(`${this.own.path} is missing; mount its disk, and restart Skein`)
     const folder = join(this.own.path, `${checkedName(record.volume)}.${++this.#serial}`)
-    const image = new BtrfsImage(folder, { ...record, isUnfinished: true }, this.programs, this.isOnOwnDisk)
+    const image = this.#imageIn(folder, { ...record, isUnfinished: true })
     try {
       await writeRecord(folder, image.record)
-      await allocateFile(imageFileIn(folder), imageBytesFor(record))
-      for (const parent of [this.own.path, dirname(this.own.path)]) await syncDirectory(parent)
+      await image.enlarge(record.sizeBytes)
+      for (const parent of [folder, this.own.path, dirname(this.own.path)]) await syncDirectory(parent)
       await fill(image)
       await image.note({ isUnfinished: undefined })
     } catch (error) {
-      if (existsSync(folder)) await this.#delete(folder)
+      if (existsSync(folder)) await this.#discard(image)
       throw error
     }
     this.#images.set(record.volume, image)
@@ -164,13 +146,23 @@ export class DiskImageStore implements ImageStore {
       this.#unreadableFolders.set(volume, folder)
     })
     if (!record) return
-    if (record.isUnfinished) return this.#delete(folder)
+    if (record.isUnfinished) return this.#discard(this.#imageIn(folder, record))
     const replaced = this.#images.get(record.volume)
     if (replaced) await this.#keepAsOrphan(replaced)
-    this.#images.set(record.volume, new BtrfsImage(folder, record, this.programs, this.isOnOwnDisk))
+    this.#images.set(record.volume, this.#imageIn(folder, record))
   }
 
-  async #keepAsOrphan(image: BtrfsImage): Promise<void> {
+  #imageIn(folder: string, record: ImageRecord): Ext4Image | BtrfsImage {
+    return new (record.filesystem ? Ext4Image : BtrfsImage)(folder, record, this.host)
+  }
+
+  async #discard(image: Image): Promise<void> {
+    // What is still in use is unmounted lazily.
+    await succeeds(image.close())
+    await this.#delete(image.directory)
+  }
+
+  async #keepAsOrphan(image: Image): Promise<void> {
     await image.note({ volume: basename(image.directory) })
     this.#images.set(image.record.volume, image)
   }

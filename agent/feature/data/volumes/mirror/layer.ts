@@ -1,5 +1,6 @@
 import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
+import { combinedBytes } from '../../../../../mesh/mirror/snapshots/areas.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
 import { hasDiverged, isConnected } from './decisions.ts'
@@ -79,11 +80,15 @@ export class MirrorLayer implements BlockLayer {
     const isSettled = (): boolean => side.status?.isServing !== false || side.held.role !== 'primary'
     if (!image.isMounted) await side.until(isSettled, servingMs)
     if (!side.status?.isServing && !image.isMounted) throw new Error('waiting for the mirror to connect, or for quorum')
-    const sizeBytes = imageBytesFor(image.record)
+    const { filesystem } = image.record
+    const sizeBytes = filesystem ? combinedBytes(imageBytesFor(image.record)) : imageBytesFor(image.record)
     if (this.#device?.sizeBytes === sizeBytes) return this.#device.path
     // Not under the lock, because it waits for the standby as a flush does.
     if (side.header!.geometry.sizeBytes < sizeBytes) await side.request('grow', { sizeBytes })
-    this.#device = { path: await side.node.attachDevice(side.deviceFile), sizeBytes }
+    this.#device = {
+      path: await side.node.attachDevice(side.deviceFile, filesystem ? 'sparse' : 'allocated'),
+      sizeBytes,
+    }
     return this.#device.path
   }
 

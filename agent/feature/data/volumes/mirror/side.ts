@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { Signal } from '../../../../../mesh/concurrency/signal.ts'
@@ -10,9 +9,10 @@ import type {
   VolumeRequests,
   VolumeStatus,
 } from '../../../../../mesh/mirror/service/control.ts'
+import type { DeviceUse } from '../../../../../mesh/mirror/service/device.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { Image, ImageStore } from '../image/image.ts'
-import { imageFileIn } from '../image/image-file.ts'
+import { deviceFileIn, filesOf } from '../image/image-file.ts'
 import type { MirrorNote } from './decisions.ts'
 import type { MirrorMessage } from './peer-rpc.ts'
 
@@ -36,7 +36,7 @@ export interface MirrorNode {
   ): Promise<void>
   createMetadata(files: VolumeFiles, image: DiskCondition & { volumeId: string }): Promise<Header>
   readHeader(metadata: string): Promise<Header | undefined>
-  attachDevice(file: string): Promise<string>
+  attachDevice(file: string, use: DeviceUse): Promise<string>
   detachDevice(file: string): Promise<void>
   ask(node: string, volume: string, message: MirrorMessage): Promise<void>
   /** Throws if the two nodes have no suitable addresses. */
@@ -62,14 +62,6 @@ export interface StoredNote extends MirrorNote {
 }
 
 export const noteOf = (image: Image): StoredNote => image.record.notes?.mirror ?? {}
-
-/** The FUSE file below a primary's loop device. */
-export const deviceFileIn = (directory: string): string => join(directory, 'mirror-device')
-
-export const filesIn = (directory: string): VolumeFiles => ({
-  image: imageFileIn(directory),
-  metadata: join(directory, 'mirror'),
-})
 
 /** One node's half of a mirror, in either role: its state in the mirror process, its metadata and its note. */
 export class Side {
@@ -98,7 +90,7 @@ export class Side {
   }
 
   get files(): VolumeFiles {
-    return filesIn(this.held.image.directory)
+    return filesOf(this.held.image)
   }
 
   get deviceFile(): string {
@@ -128,7 +120,7 @@ export class Side {
 
   /** Gives the closed image a new identity, so that the next connection compares all of it. Replaces the note. */
   async createMetadata(condition: DiskCondition, note: StoredNote = {}): Promise<Header> {
-    await this.held.image.note({ format: 2 })
+    if (this.held.image.record.format < 2) await this.held.image.note({ format: 2 })
     const header = await this.node.createMetadata(this.files, { ...condition, volumeId: this.held.name })
     await this.held.image.note({ notes: { mirror: note } })
     this.#closedHeader = header

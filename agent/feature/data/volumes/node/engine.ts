@@ -14,6 +14,7 @@ import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { type FilesystemPrograms, unpackFilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
+import { usageOf } from '../decision/holder-report.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
 import { trashedImages } from '../holder/disk-pressure.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
@@ -21,6 +22,7 @@ import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { DiskImageStore } from '../image/store.ts'
 import { mirrorObstacle } from '../mirror/host.ts'
+import { MirrorProcess, processDirectoryOf } from '../mirror/node/process.ts'
 import { NodeShares } from '../sharing/node-shares.ts'
 import { untilDrained } from '../shutdown/drain.ts'
 import { handoverWarnings } from '../shutdown/outcome.ts'
@@ -46,7 +48,8 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const { mesh, localApi, siteLogs, replicatedUsers: users, holderReports: reports } = node
   const { nodeName } = node.assignment
   const log = node.log.child('volumes')
-  const images = await DiskImageStore.open(node.directory.volumeImages, lazyPrograms(node), node.directory.root)
+  const mirrorProcess = new MirrorProcess(processDirectoryOf(node.directory), log)
+  const images = await DiskImageStore.open(node.directory.volumeImages, { programs: lazyPrograms(node), mirrorProcess })
   // Not the site's client: a branch has only copies of what the site's log decides.
   const client = localApi.client('system:skein:volume-holder')
   const informer = createInformer(client, replicatedVolumes, { log })
@@ -96,6 +99,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     node,
     peers,
     storageNetwork,
+    mirrorProcess,
     volume,
     canMirror,
     siteOf: (name) => siteOf(nodeOf(name)),
@@ -170,8 +174,7 @@ function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoo
     pathOf: (name) => own.mountPath(name),
     usersChanged: (name) => own.holders.get(name)?.wake(),
     async usageOf(name) {
-      const [{ capacityBytes = 0, usedBytes = undefined } = {}] = await own.reports(name)
-      return usedBytes === undefined ? undefined : { capacityBytes, usedBytes }
+      return usageOf((await own.reports(name))[0])
     },
     trash: replicatedUsers.diskSpace && {
       directory: directory.volumeImages,

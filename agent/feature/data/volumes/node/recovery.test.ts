@@ -5,9 +5,8 @@ import type { Client } from '../../../../../api/client/client.ts'
 import { createMetadata } from '../../../../../mesh/mirror/service/metadata.ts'
 import { runDiskProgram } from '../../../../../mesh/program/program.ts'
 import { HolderScene } from '../holder/test/holder-scene.ts'
-import { imageFileIn } from '../image/image-file.ts'
+import { filesOf, imageFileIn } from '../image/image-file.ts'
 import { divergedVersions } from '../mirror/diverged.ts'
-import { filesIn } from '../mirror/side.ts'
 import { reconcileSnapshots } from '../source/held-snapshots.ts'
 import { orphanData } from '../source/orphan.ts'
 
@@ -184,7 +183,7 @@ test('an orphan below a mirror is a source, unless its resync has not ended', as
   const releaseOrphan = () => image().close()
   const read = () =>
     orphanData({ images: scene.images, nodeName: 'a', held: () => undefined, releaseOrphan }, 'v', 'shop/data')
-  const mirror = (isConsistent: boolean) => createMetadata(filesIn(image().directory), { volumeId: 'v', isConsistent })
+  const mirror = (isConsistent: boolean) => createMetadata(filesOf(image()), { volumeId: 'v', isConsistent })
   await image().note({ isLayered: true, primaryEpoch: undefined, notes: { mirror: { peer: 'b' } } })
   await mirror(false)
   await expect(read()).rejects.toThrow('partly resynchronized')

@@ -22,7 +22,7 @@ afterEach(() => {
   for (const path of [places.root, disk]) rmSync(path, { recursive: true })
 })
 
-const openStore = () => DiskImageStore.open(places.volumeImages, () => Promise.reject(new Error('unused')))
+const openStore = () => DiskImageStore.open(places.volumeImages, undefined as never)
 const newImage = {
   volume: 'pvc-1',
   mode: 'copied',

@@ -120,7 +120,7 @@ function holderWarnings(volume: ReplicatedVolume, report: HolderReport, nodeOf: 
   if (mayRun && isStale(volume, (report.currentAgoMs ?? 0) / 1000))
     found.push(warn.volumePrimaryUnresponsive(pvc, volume.status.primary))
   if (!isPrimary) return found
-  const fullness = fullnessOf(usedBytes, capacityBytes)
+  const fullness = fullnessOf(usedBytes, capacityBytes, report.usableBytes)
   if (fullness) found.push(warn.volumeNearlyFull(pvc, fullness))
   for (const copy of report.copies ?? []) {
     const { lagSeconds } = copy

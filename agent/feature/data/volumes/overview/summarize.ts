@@ -118,6 +118,7 @@ export function summarizeReplicated(
     notMirrored: spec.prefersMirror ? notMirroredReason(status, nodes) : undefined,
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,
+    usableBytes: primary?.usableBytes,
     copies: [
       ...mirrorOf(volume, primary),
       ...status.copies.map((node) => copyOn(node, 'copy')),

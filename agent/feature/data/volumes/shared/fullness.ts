@@ -5,9 +5,13 @@ export interface Fullness {
 }
 
 /** Undefined unless the volume is more than 90% full. */
-export function fullnessOf(usedBytes: number, capacityBytes: number): Fullness | undefined {
-  if (capacityBytes <= 0 || usedBytes <= 0.9 * capacityBytes) return undefined
-  return { isFull: usedBytes >= 0.99 * capacityBytes, storage: `${Math.ceil((1.5 * capacityBytes) / 2 ** 20)}Mi` }
+export function fullnessOf(
+  usedBytes: number,
+  capacityBytes: number,
+  usableBytes = capacityBytes,
+): Fullness | undefined {
+  if (capacityBytes <= 0 || usedBytes <= 0.9 * usableBytes) return undefined
+  return { isFull: usedBytes >= 0.99 * usableBytes, storage: `${Math.ceil((1.5 * capacityBytes) / 2 ** 20)}Mi` }
 }
 
 export function enlargement(pvc: string, { storage }: Fullness): string {

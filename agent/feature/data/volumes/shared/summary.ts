@@ -42,6 +42,8 @@ export interface VolumeSummary extends Claimed {
   notMirrored?: string
   sizeBytes: number
   usedBytes?: number
+  /** The usage at which the filesystem is full. */
+  usableBytes?: number
   copies: CopySummary[]
   diverged: { node: string; snapshot: string; keptAt: string }[]
   lastBackup?: string

@@ -18,6 +18,7 @@ import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.
 import { servedVolumeOf } from '../../../../worker/model/static-pod.ts'
 import type { VolumeUsage } from '../../../../worker/volume/driver/volume-path.ts'
 import type { ShareProvider } from '../../../../worker/volume/share-mounts.ts'
+import { usageOf } from '../decision/holder-report.ts'
 import { fileServerMountOptions, fileServerPath } from '../file-server/container.ts'
 import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
 import { ShareClients } from './clients.ts'
@@ -86,9 +87,7 @@ export class NodeShares implements HolderPlugin, ShareProvider {
     const asked = this.context.reports.ask(this.#volume(name)?.status.primary ?? '', name)
     // A primary that is away has no usage to show.
     const [report] = await within(usageMs, asked, () => new Error('late')).catch(() => [])
-    return report?.usedBytes === undefined
-      ? undefined
-      : { capacityBytes: report.capacityBytes, usedBytes: report.usedBytes }
+    return usageOf(report)
   }
 
   runningClients(name: string): Pod[] {

@@ -6,9 +6,7 @@ import { userSnapshotPrefix } from '../snapshot/kinds.ts'
 /** Makes the user snapshots in a mounted image agree with the Volume's list. */
 export async function reconcileSnapshots(held: HeldVolume, nodeName: string, client: Client): Promise<void> {
   const { image, volume } = held
-  const present = (await image.snapshots())
-    .map(({ name }) => name)
-    .filter((name) => name.startsWith(userSnapshotPrefix))
+  const present = (await image.snapshotNames()).filter((name) => name.startsWith(userSnapshotPrefix))
   const surplusIn = ({ status: { snapshots = [], retiring = [] } }: ReplicatedVolume) =>
     present.filter(
       (name) => !snapshots.some((one) => one.name === name && (one.node === nodeName || !retiring.includes(nodeName))),
@@ -22,7 +20,8 @@ export async function reconcileSnapshots(held: HeldVolume, nodeName: string, cli
   for (const { name, node } of volume.status.snapshots ?? []) {
     // A new primary takes over the snapshots that it has received as a copy.
     if (node === nodeName || (node && !present.includes(name))) continue
-    const takenAt = new Date((await image.snapshot(name)).createdAtMs).toISOString()
+    await image.snapshot(name)
+    const takenAt = new Date((await image.snapshots()).find((one) => one.name === name)!.createdAtMs).toISOString()
     await held.update((state, { spec }) => {
       if (state.epoch !== volume.status.epoch || !state.snapshots) return undefined
       const facts = { takenAt, sizeBytes: state.capacityBytes ?? spec.sizeBytes }

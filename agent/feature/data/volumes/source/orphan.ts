@@ -43,8 +43,11 @@ export async function orphanData(
   }
   await image.mount()
   const sourceOf = (snapshot: string) => ({ kind: 'snapshot', volume, snapshot, node: holder.nodeName }) as const
-  if (image.hasData())
-    return { record, source: sourceOf((await image.snapshot(temporaryPrefix + crypto.randomUUID())).name), copiedAtMs }
+  if (image.hasData()) {
+    const name = temporaryPrefix + crypto.randomUUID()
+    await image.snapshot(name)
+    return { record, source: sourceOf(name), copiedAtMs }
+  }
   const newest = (await readLedger(image)).versions.at(-1)
   if (!newest) throw new Error(`the image ${volume} has no complete copy: use the image on another node`)
   return { record, source: sourceOf(newest.name), copiedAtMs: newest.takenAtMs }

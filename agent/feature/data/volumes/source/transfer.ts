@@ -1,10 +1,7 @@
-/** Fills a new volume from another volume, on whichever node that is, by one full `btrfs send`. */
+/** Fills a new volume from another volume, on whichever node that is, by one full stream. */
 
-import { readdir, rename } from 'node:fs/promises'
-import { join } from 'node:path'
 import { holdersOf, type VolumeSource } from '../../../../../api/object/volume-kind.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
-import { runDiskProgram, streamProgram } from '../../../../../mesh/program/program.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import { CopyNetwork } from '../copy/network.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
@@ -21,7 +18,7 @@ export async function* readVolume(context: HolderContext, source: Source): Async
   const held = context.held(source.volume)
   if (source.kind === 'clone') {
     await using snapshot = await temporarySnapshot(held, temporaryPrefix + crypto.randomUUID())
-    return yield* streamProgram(await context.images.btrfsCommand('-q', 'send', snapshot.path), snapshot.signal)
+    return yield* held!.image.send(snapshot, snapshot.signal)
   }
   // An image that was set aside has the volume's name with a suffix, and is mounted only when it is needed.
   const setAside = context.images
@@ -30,10 +27,9 @@ export async function* readVolume(context: HolderContext, source: Source): Async
   for (const image of [context.images.get(source.volume), ...setAside]) {
     const isOrphan = (held?.role ?? 'orphan') === 'orphan' && !image?.record.isLayered
     if (image && (isOrphan || setAside.includes(image))) await image.mount()
-    const snapshot = image?.isMounted && (await image.snapshots()).find(({ name }) => name === source.snapshot)
-    if (!snapshot) continue
+    if (!image?.isMounted || !(await image.snapshotNames()).includes(source.snapshot)) continue
     using reading = held && image.record.isLayered ? untilHandover(held) : undefined
-    return yield* streamProgram(await context.images.btrfsCommand('-q', 'send', snapshot.path), reading?.signal)
+    return yield* image.send({ name: source.snapshot }, reading?.signal)
   }
   throw new Error(`this node cannot read the snapshot ${source.snapshot}`)
 }
@@ -60,7 +56,7 @@ export async function fillFromVolume(
     nodesWith(context, source).sort((a, b) => Number(b === nodeName) - Number(a === nodeName)),
   )) {
     try {
-      await receive(context, image, chunksFrom(node), (bytes) => progress(`copying from ${node}`, bytes), signal)
+      await receive(image, chunksFrom(node), (bytes) => progress(`copying from ${node}`, bytes), signal)
     } catch (error) {
       signal.throwIfAborted()
       problems.push(`${node}: ${(error as Error).message}`)
@@ -80,15 +76,12 @@ function nodesWith(context: HolderContext, source: Source): string[] {
 }
 
 async function receive(
-  { images }: HolderContext,
   image: Image,
   chunks: AsyncIterable<Uint8Array>,
   progress: (bytes: number) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  await image.clearIncoming()
   await image.deleteSnapshot(received)
-  const command = await images.btrfsCommand('-q', 'receive', '--chroot', image.incomingPath)
   async function* counted(): AsyncGenerator<Uint8Array> {
     let bytes = 0
     for await (const chunk of chunks) {
@@ -97,9 +90,6 @@ async function receive(
       progress(bytes)
     }
   }
-  await runDiskProgram(command, { input: counted(), signal })
-  // Under the source's name, it would count as a user's snapshot or a diverged version of the new volume.
-  const [name = received] = await readdir(image.incomingPath)
-  await rename(join(image.incomingPath, name), join(image.incomingPath, received))
+  await image.receive({ name: received }, counted(), signal)
   await image.acceptIncoming(received)
 }

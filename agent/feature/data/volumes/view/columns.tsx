@@ -13,7 +13,7 @@ const states = {
 } as const
 
 function usage(volume: VolumeSummary) {
-  const share = volume.usedBytes === undefined ? undefined : volume.usedBytes / volume.sizeBytes
+  const share = volume.usedBytes === undefined ? undefined : volume.usedBytes / (volume.usableBytes ?? volume.sizeBytes)
   return (
     <Meter share={share} tone={(share ?? 0) > 0.9 ? 'warn' : 'moving'}>
       {usageText(volume).replace('/', ' / ')}

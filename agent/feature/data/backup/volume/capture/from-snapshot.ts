@@ -8,7 +8,7 @@ import { backUpFolder, unconfirmedTag } from '../restic/snapshots.ts'
 import { baseFlag, type Captured, type CaptureJob, type CaptureOptions, clearSpool, openSpool } from './capture.ts'
 import { Quiescence } from './quiescence.ts'
 
-/** Makes one backup of a copied or mirrored volume. Its btrfs snapshot is atomic, so no pod is frozen. */
+/** Makes one backup of a copied or mirrored volume. Its snapshot is atomic, so no pod is frozen. */
 export async function captureSnapshot(
   options: CaptureOptions & { replicatedData: ReplicatedData },
   volume: CaptureJob & { isUnconfirmed?: boolean },

@@ -56,8 +56,12 @@ export function claimFullness(facts: Facts, claim: PersistentVolumeClaim): Retur
   const volume = facts.volumeOf(claim)
   const pvc = `${claim.metadata!.namespace}/${claim.metadata!.name}`
   if (volume?.replicated) {
-    const { usedBytes = 0, sizeBytes = 0 } = facts.volumeSummary(volume.primary, volume.name) ?? {}
-    const fullness = fullnessOf(usedBytes, sizeBytes)
+    const {
+      usedBytes = 0,
+      sizeBytes = 0,
+      usableBytes = sizeBytes,
+    } = facts.volumeSummary(volume.primary, volume.name) ?? {}
+    const fullness = fullnessOf(usedBytes, sizeBytes, usableBytes)
     return fullness && { isFull: fullness.isFull, remedy: enlargement(pvc, fullness) }
   }
   const incident = facts.incidents().find(({ code, subject }) => code === 'pvc-nearly-full' && subject === pvc)

@@ -1,4 +1,5 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CopyPolicy, ReplicatedVolume, VolumeState } from '../../../../../../api/object/volume-kind.ts'
@@ -16,10 +17,9 @@ import { NodeHolders } from '../../holder/node-holders.ts'
 import type { HolderContext } from '../../holder/plugin.ts'
 import type { HolderReport, HolderReports } from '../../holder/report.ts'
 import type { Image, ImageStore } from '../../image/image.ts'
-import { releaseImages } from '../../image/loop.ts'
 import { DiskImageStore } from '../../image/store.ts'
-import { hostPrograms } from '../../image/test/real-images.ts'
-import { readLedger, snapshotPath } from '../ledger.ts'
+import { hostOf, switchOff } from '../../image/test/real-images.ts'
+import { readLedger } from '../ledger.ts'
 import { startCopies } from '../plugin.ts'
 
 /** Nodes s1, s2, ... with the real holder, this plug-in, real images and real tunnels. The API and the pods are stand-ins. */
@@ -42,11 +42,12 @@ export class CopyScene {
 
   async create(
     name = 'v',
-    { copies = ['s2'], sizeBytes = 2 ** 25, policy = {} as Partial<CopyPolicy> } = {},
+    { copies = ['s2'], sizeBytes = 2 ** 25, policy = {} as Partial<CopyPolicy>, isBtrfs = false } = {},
   ): Promise<void> {
     const defaults = { everySeconds: 0.2, copies: copies.length, failover: 'manual', maxLossSeconds: 300 } as const
     const spec = {
       mode: 'copied',
+      filesystem: isBtrfs ? undefined : 'ext4',
       sizeBytes,
       claim: { namespace: 'shop', name, uid: name },
       policy: { ...defaults, ...policy },
@@ -89,8 +90,7 @@ export class CopyScene {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.stop()))
-    await releaseImages(this.directory)
+    await Promise.all(this.nodes.map((node) => node.stop().then(() => switchOff(node.directory))))
     rmSync(this.directory, { recursive: true })
   }
 }
@@ -105,6 +105,7 @@ export class SceneNode {
   evictionThresholds: readonly Threshold[] = []
   images!: ImageStore
   #holders: NodeHolders | undefined
+  #host: ReturnType<typeof hostOf> | undefined
   #isCut = false
   #sentBytes = 0
   readonly #attribution = new TrafficAttribution()
@@ -126,7 +127,8 @@ export class SceneNode {
 
   async start(): Promise<void> {
     const { scene } = this
-    this.images = await DiskImageStore.open(this.directory, hostPrograms)
+    this.#host = hostOf(this.directory)
+    this.images = await DiskImageStore.open(this.directory, this.#host)
     const note = (...line: unknown[]) => scene.log.push(`${this.name} ${JSON.stringify(line)}`)
     const log: Logger = { ...silentLogger, info: note, warn: note, child: () => log }
     const nodeOf = (name: string) => scene.nodes.find((node) => node.name === name)!
@@ -161,6 +163,7 @@ export class SceneNode {
   async stop(): Promise<void> {
     this.cut()
     await this.#holders?.stop()
+    await this.#host?.mirrorProcess.stop()
   }
 
   /** The node reaches neither the other nodes nor the API. */
@@ -187,10 +190,18 @@ export class SceneNode {
     return join(this.image(volume).dataPath, file)
   }
 
-  /** The paths of the snapshots whose names have this prefix. */
-  snapshots(prefix: string, volume = 'v'): string[] {
-    const folder = snapshotPath(this.image(volume), '')
-    return readdirSync(folder).flatMap((name) => (name.startsWith(prefix) ? join(folder, name) : []))
+  async snapshots(prefix: string, volume = 'v'): Promise<string[]> {
+    return (await this.image(volume).snapshotNames()).filter((name) => name.startsWith(prefix))
+  }
+
+  /** The file's content in each snapshot whose name has this prefix. */
+  async read(prefix: string, file: string, volume = 'v'): Promise<string[]> {
+    const contents: string[] = []
+    for (const name of await this.snapshots(prefix, volume)) {
+      await using folder = await this.image(volume).openSnapshot(name)
+      contents.push(await readFile(join(folder.path, file), 'latin1').catch(({ code }) => code))
+    }
+    return contents
   }
 
   async respond(volume?: string, verifies?: boolean): Promise<HolderReport[]> {
@@ -201,7 +212,7 @@ export class SceneNode {
   /** Runs `work` on the files of the stopped node, and starts it again. */
   async whileOff(work: () => unknown): Promise<void> {
     await this.stop()
-    await releaseImages(this.directory)
+    await switchOff(this.directory)
     await work()
     await this.start()
   }
@@ -225,10 +236,13 @@ export class SceneNode {
 
   /** Waits until the newest version on this node has the file. */
   untilHas(file: string, content: string | Buffer, volume = 'v'): Promise<void> {
+    let lacking: string | undefined
     const has = async () => {
-      const { versions } = await readLedger(this.image(volume))
-      const path = join(snapshotPath(this.image(volume), versions.at(-1)!.name), file)
-      return existsSync(path) && readFileSync(path).equals(Buffer.from(content))
+      const { name } = (await readLedger(this.image(volume))).versions.at(-1)!
+      if (name === lacking) return false
+      const [found] = await this.read(name, file, volume)
+      if (found !== 'EIO') lacking = name
+      return found === Buffer.from(content).toString('latin1')
     }
     return this.scene.until(`${this.name} has ${file}`, () => has().catch(() => false))
   }

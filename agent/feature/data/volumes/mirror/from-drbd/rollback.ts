@@ -11,5 +11,5 @@ export async function volumeRollbackObstacle(directory: string): Promise<string 
   const names = new Set(claims.map(({ namespace, name }) => `${namespace}/${name}`).sort())
   if (names.size === 0) return undefined
   // The status of an upgrade keeps 300 characters, so the names come last.
-  return `run skein upgrade start again, because the previous release cannot open the new mirrors of ${[...names].join(', ')}`
+  return `run skein upgrade start again, because the previous release cannot open the new volumes or mirrors of ${[...names].join(', ')}`
 }

@@ -6,6 +6,7 @@ import { createMetadata, readHeader } from '../../../../../../mesh/mirror/servic
 import type { Address } from '../../../../../network/address/address.ts'
 import { peerOf } from '../../../../../network/inter-node/peer.ts'
 import type { HolderContext, HolderPlugin } from '../../holder/plugin.ts'
+import { deviceFileIn } from '../../image/image-file.ts'
 import { removeDevices } from '../from-drbd/device.ts'
 import { drbdNoteOf } from '../from-drbd/stored-state.ts'
 import { DrbdVolume } from '../from-drbd/volume.ts'
@@ -13,11 +14,10 @@ import { mirrorObstacle } from '../host.ts'
 import { MirroredVolume } from '../mirrored-volume.ts'
 import { forceMirrorCall, mirrorCall } from '../peer-rpc.ts'
 import { chooseRoute, mirrorPort } from '../route.ts'
-import { deviceFileIn, type MirrorNode } from '../side.ts'
-import { MirrorProcess, processDirectoryOf } from './process.ts'
+import type { MirrorNode } from '../side.ts'
 
 export function startMirrors(context: HolderContext): HolderPlugin {
-  const { nodeName, peers, images, log } = context
+  const { nodeName, peers, images, mirrorProcess: mirrors } = context
   const volumes = new Map<string, MirroredVolume>()
   const running = (name: string): MirroredVolume | undefined => {
     if (volumes.get(name)?.isStopped) volumes.delete(name)
@@ -34,17 +34,21 @@ export function startMirrors(context: HolderContext): HolderPlugin {
       addresses.map((destination) => ({ destination, protocol: 'tcp', port: mirrorPort })),
     )
   }
-  const mirrors = new MirrorProcess(processDirectoryOf(context.node.directory), log, (name) => {
+  mirrors.onChange = (name) => {
     admit()
     running(name)?.statusChanged()
-  })
+    // An image without a mirror has its folder's name in the process.
+    const plain = context.held(name.replace(/\.\d+$/, ''))
+    if (plain?.name !== name && !mirrors.volumes[name]?.isServing) plain?.wake()
+  }
+  admit()
   const node: MirrorNode = {
     name: nodeName,
     images,
     obstacle: mirrorObstacle,
     attach: async () => void (await mirrors.attach()),
     status: (volume) => mirrors.volumes[volume],
-    request: async (name, volume, parameters) => (await mirrors.start()).request(name, volume, parameters),
+    request: async (name, volume, parameters) => void (await (await mirrors.start()).request(name, volume, parameters)),
     createMetadata,
     readHeader,
     attachDevice,

@@ -31,6 +31,8 @@ const socketIn = (directory: string): string => join(directory, 'control.sock')
 
 /** The agent's connection to the node's mirror process, which runs only while a volume is open and outlives the agent. */
 export class MirrorProcess {
+  /** Called with a volume whose status has changed, also because the process has died. */
+  onChange = (_volume: string): void => {}
   #control: MirrorControl | undefined
   /** As last reported. It stays while the process is being upgraded. */
   #volumes: Record<string, VolumeStatus> = {}
@@ -43,11 +45,9 @@ export class MirrorProcess {
     retry: { firstMs: 250, maxMs: probeEveryMs },
   })
 
-  /** @param changed Called with a volume whose status has changed, also because the process has died. */
   constructor(
     private readonly directory: string,
     private readonly log: Logger,
-    private readonly changed: (volume: string) => void,
   ) {}
 
   get volumes(): Readonly<Record<string, VolumeStatus>> {
@@ -79,11 +79,11 @@ export class MirrorProcess {
     this.#volumes = {}
     this.#control = control
     if (control) {
-      control.onChange = this.changed
+      control.onChange = (name) => this.onChange(name)
       void control.ended.then(() => this.#lose(control))
       this.#supervisor.wakeAfter(control.status.build === this.#build ? probeEveryMs : 0)
     }
-    for (const name of names) this.changed(name)
+    for (const name of names) this.onChange(name)
     return control
   }
 
@@ -114,15 +114,19 @@ export class MirrorProcess {
     if (errors()) this.log.warn('the previous mirror process left this output', { output: errors() })
     rmSync(errorsPath, { force: true })
     const { executable, argv } = this.#command()
-    startProgram([executable, ...argv.slice(1)], {
+    const child = startProgram([executable, ...argv.slice(1)], {
       argv0: processName,
       cwd: '/',
       stdio: ['ignore', 'ignore', Bun.file(errorsPath)],
       detached: true,
       isUrgent: true,
-    }).unref()
-    const control = await this.#connect()
-    if (control) return control
+    })
+    child.unref()
+    // A process has no name while it executes itself again.
+    for (; child.exitCode === null && child.signalCode === null; await Bun.sleep(dialEveryMs)) {
+      const control = await this.#connect()
+      if (control) return control
+    }
     throw new Error(`the mirror process did not start: ${errors() || 'an earlier one is still ending'}`)
   }
 

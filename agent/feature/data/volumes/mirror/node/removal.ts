@@ -5,9 +5,9 @@ import { tryProgram } from '../../../../../../mesh/program/program.ts'
 import type { Hooks } from '../../../../../framework/feature.ts'
 import { signal } from '../../../../../payload/processes.ts'
 import { mountsBelow } from '../../../../../worker/host/mount.ts'
+import { deviceFileIn } from '../../image/image-file.ts'
 import { releaseImages } from '../../image/loop.ts'
 import { removeDevices } from '../from-drbd/device.ts'
-import { deviceFileIn } from '../side.ts'
 import { mirrorProcessesOf, processDirectoryOf } from './process.ts'
 
 /** An unmount would wait for ever if the standby has gone, because no agent lets the primary continue alone. */

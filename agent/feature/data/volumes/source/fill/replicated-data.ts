@@ -2,7 +2,7 @@ import type { ReplicatedVolume } from '../../../../../../api/object/volume-kind.
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import type { SourceContext } from './context.ts'
 import type { BackupSource, ReportProgress, RestoreBackup } from './fills.ts'
-import { temporarySnapshot } from './temporary-snapshot.ts'
+import { temporaryFolder } from './temporary-snapshot.ts'
 
 /** What backups and restores need of the copied and mirrored volumes of this node. Volumes are named like their PVs. */
 export interface ReplicatedData {
@@ -38,7 +38,7 @@ export function replicatedData(context: SourceContext): ReplicatedData {
       const held = volume && fills.holder?.held(volume.metadata!.name!)?.volume
       return held && held.status.epoch > (volume.status?.epoch ?? 0) ? held : volume
     },
-    snapshot: (volume) => temporarySnapshot(fills.holder?.held(volume), volume),
+    snapshot: (volume) => temporaryFolder(fills.holder?.held(volume), volume),
     serveBackups: fills.restoreBackup.resolve,
     createClaim: async (claim, source) => (await import('./new-volume.ts')).createClaim(context, claim, source),
     checkRestore: async (...request) => (await import('./inventory.ts')).checkRestore(context, ...request),

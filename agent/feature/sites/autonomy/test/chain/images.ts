@@ -89,7 +89,7 @@ export class MemoryImage implements Partial<Image> {
   reserve = () => this.note({ isShelved: undefined })
   resize = async (sizeBytes: number) => !this.record.isLayered || this.deviceBytes >= imageBytesFor({ sizeBytes })
   snapshots = async () => []
-  usage = async () => ({ usedBytes: 0, freeBytes: this.record.sizeBytes })
+  usage = async () => ({ usedBytes: 0, spareBytes: this.record.sizeBytes })
   diskUsage = async () => ({ fileBytes: this.mirror.fileBytes, allocatedBytes: this.mirror.fileBytes })
 }
 

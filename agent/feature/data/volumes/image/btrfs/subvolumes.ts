@@ -44,9 +44,3 @@ export function mayDiffer(data: Subvolume, snapshot: Subvolume): boolean {
   if (snapshot.parentUuid === data.uuid) return data.generation > snapshot.createdGeneration
   return data.parentUuid !== snapshot.uuid || data.generation > data.createdGeneration
 }
-
-/** Names of volumes and snapshots become paths, and some come from other nodes. */
-export function checkedName(name: string): string {
-  if (/^\w[\w.:@-]{0,229}$/.test(name)) return name
-  throw new Error(`${JSON.stringify(name)} is not a valid name for a volume or snapshot`)
-}

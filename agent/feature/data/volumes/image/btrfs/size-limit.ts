@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { succeeds } from './program.ts'
+import { succeeds } from '../program.ts'
 
 export type Btrfs = (...args: string[]) => Promise<string>
 
@@ -18,8 +18,6 @@ function qgroupFile(device: string, name: string): string {
 export interface Qgroup {
   /** The subvolume's size as of the last transaction. */
   countedBytes(): Promise<number | undefined>
-  /** Reserved for changes that no transaction has committed yet. 0 if the kernel does not say. */
-  reservedBytes(): Promise<number>
 }
 
 export async function limitSize(btrfs: Btrfs, device: string, subvolume: string, sizeBytes: number): Promise<Qgroup> {
@@ -37,10 +35,6 @@ export async function limitSize(btrfs: Btrfs, device: string, subvolume: string,
       // The kernel has stopped counting. The command fails if a recount is running already.
       if (inconsistent) await succeeds(btrfs('quota', 'rescan', subvolume))
       return referenced
-    },
-    async reservedBytes() {
-      const [data = 0, metadata = 0] = await Promise.all([`0_${id}/rsv_data`, `0_${id}/rsv_meta_pertrans`].map(read))
-      return data + metadata
     },
   }
 }
