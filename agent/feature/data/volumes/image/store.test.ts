@@ -141,3 +141,13 @@ test("reads format 2 with its mirror's note", async () => {
   const { record } = (await images.reopen()).get('pvc-2')!
   expect(record).toMatchObject({ isLayered: true, notes: { mirror: { peer: 'b', forced: { epoch: 3, count: 1 } } } })
 })
+
+test('opens an ext4 image of format 3 with its snapshot and its ledger', async () => {
+  await runDiskProgram(['tar', '-C', images.directory, '-xzf', join(import.meta.dir, 'test/format-3.tar.gz')])
+  const image = (await images.reopen()).get('a')!
+  await image.mount()
+  await using folder = await image.openSnapshot('user-1')
+  const found = [read(image), readFileSync(join(folder.path, 'file'), 'utf8'), await image.readLedger()]
+  expect(found).toEqual(['present', 'earlier', '{"versions":[]}'])
+  expect(await image.findsDamage(signal)).toBe(false)
+}, 60_000)
