@@ -4,6 +4,7 @@ import {
   type ReplicatedVolume,
   replicatedVolumes,
   type VolumeSource,
+  type VolumeSpec,
   volumeDriver,
 } from '../../../../../api/object/volume-kind.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -32,6 +33,7 @@ export function volumeFor(
     metadata: { name },
     spec: {
       mode,
+      filesystem: 'ext4',
       sizeBytes,
       claim: referenceTo(claim),
       policy,
@@ -42,6 +44,14 @@ export function volumeFor(
     },
     status: { epoch: 1, primary, copies: [] },
   }
+}
+
+/** A clone has the blocks of its source. Until an upgrade is confirmed, nodes of release 0.6.0 may have to hold the volume. */
+export function filesystemFor(
+  source: Pick<VolumeSpec, 'filesystem'> | undefined,
+  isUpgraded: boolean,
+): VolumeSpec['filesystem'] {
+  return source ? source.filesystem : isUpgraded ? 'ext4' : undefined
 }
 
 export function persistentVolumeFor(
@@ -62,7 +72,7 @@ export function persistentVolumeFor(
       volumeMode: 'Filesystem',
       persistentVolumeReclaimPolicy: reclaimPolicy,
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...referenceTo(claim) },
-      csi: { driver: volumeDriver, volumeHandle: name, fsType: 'btrfs' },
+      csi: { driver: volumeDriver, volumeHandle: name, fsType: volume.spec.filesystem ?? 'btrfs' },
     },
   }
 }

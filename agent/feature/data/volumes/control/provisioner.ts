@@ -39,7 +39,7 @@ import { wantsShare } from '../decision/sharing.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
 import { withMirrorPreference } from './classes.ts'
-import { persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
+import { filesystemFor, persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { prefersMirror, readClass } from './parameters.ts'
 import { sharingObstacle } from './sharing.ts'
 import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
@@ -141,6 +141,8 @@ async function create(request: Request, name: string): Promise<number | undefine
   if (!primary) return retryMs
   const changesMode = prefersMirror(storageClass)
   const fixed = volumeFor(claim, storageClass, name, primary, resolved.source)
+  const origin = resolved.source && 'volume' in resolved.source ? view.volumes.get(resolved.source.volume) : undefined
+  fixed.spec.filesystem = filesystemFor(origin?.spec, view.isUpgraded())
   const volume = changesMode ? withMirrorPreference(fixed) : fixed
   await writer.create(replicatedVolumes, {
     ...withSingleServerMark(view.context, volume, claim),

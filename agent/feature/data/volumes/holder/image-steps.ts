@@ -85,7 +85,18 @@ export async function provideImage(held: HeldState): Promise<void> {
   const isNewMirror = (mode === 'copied' && role === 'mirror') || undefined
   await makeRoom(held, imageBytesFor(spec))
   const { epoch } = status
-  await parts.images.create({ volume: name, mode, filesystem, claim, sizeBytes, epoch, isLayered, isNewMirror })
+  // Otherwise the first primary would mount the image twice.
+  const startsLayered = isLayered || (role === 'primary' && spec.prefersMirror === true && parts.canMirror?.() === true)
+  await parts.images.create({
+    volume: name,
+    mode,
+    filesystem,
+    claim,
+    sizeBytes,
+    epoch,
+    isLayered: startsLayered,
+    isNewMirror,
+  })
   held.startHooks()
 }
 

@@ -1,8 +1,10 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import type { VolumeFiles } from '../../../../../mesh/mirror/service/control.ts'
+import { combinedBytes } from '../../../../../mesh/mirror/snapshots/areas.ts'
 import type { ImageHost, ImageRecord } from './image.ts'
 import { writeRecord } from './record.ts'
 
@@ -17,6 +19,10 @@ export const filesOf = ({ directory, record }: Pick<ImageFile, 'directory' | 're
   metadata: join(directory, 'mirror'),
   ...(record.filesystem && { store: join(directory, 'snapshots') }),
 })
+
+/** The size of the address space that the mirror process has for these files. */
+export const mirroredBytesFor = (record: Pick<ImageRecord, 'sizeBytes' | 'filesystem'>): number =>
+  record.filesystem ? combinedBytes(imageBytesFor(record)) : imageBytesFor(record)
 
 /** Names of volumes and snapshots become paths, and some come from other nodes. */
 export function checkedName(name: string): string {

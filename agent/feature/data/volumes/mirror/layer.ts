@@ -1,8 +1,7 @@
-import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
-import { combinedBytes } from '../../../../../mesh/mirror/snapshots/areas.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import type { BlockLayer } from '../holder/plugin.ts'
+import { mirroredBytesFor } from '../image/image-file.ts'
 import { hasDiverged, isConnected } from './decisions.ts'
 import type { Primary } from './primary.ts'
 import type { DiskCondition, Side } from './side.ts'
@@ -81,7 +80,7 @@ export class MirrorLayer implements BlockLayer {
     if (!image.isMounted) await side.until(isSettled, servingMs)
     if (!side.status?.isServing && !image.isMounted) throw new Error('waiting for the mirror to connect, or for quorum')
     const { filesystem } = image.record
-    const sizeBytes = filesystem ? combinedBytes(imageBytesFor(image.record)) : imageBytesFor(image.record)
+    const sizeBytes = mirroredBytesFor(image.record)
     if (this.#device?.sizeBytes === sizeBytes) return this.#device.path
     // Not under the lock, because it waits for the standby as a flush does.
     if (side.header!.geometry.sizeBytes < sizeBytes) await side.request('grow', { sizeBytes })

@@ -21,7 +21,7 @@ interface Needs {
   directory: DataDirectory
   assignment: { nodeName: string }
   mesh: Mesh
-  cluster: { membership: Membership }
+  cluster: { membership: Membership; levels: { readonly isConfirmed: boolean } }
   localApi: LocalApi
   siteLogs: SiteLogs
   running: RunningNode
@@ -48,6 +48,7 @@ export async function start({
     storage: directory.volumes,
     client: withSiteVolumes(localApi.client('system:skein:volume-sources'), siteLogs),
     peers: { tunnels: mesh.tunnels, members: () => mesh.roster.members },
+    isUpgraded: () => cluster.levels.isConfirmed,
     isKnown: (name) => Boolean(cluster.membership.nodeNamed(name) ?? cluster.membership.awaitedNamed(name)),
     possibleHolders: () => possibleHolders(cluster.membership, mesh.consensus.clock.nowMs()),
     holders: holderReports,

@@ -86,5 +86,5 @@ test('only an image of the mirror process prevents a rollback', async () => {
   await Bun.write(file, JSON.stringify(records.primary))
   expect(await volumeRollbackObstacle(directory.path)).toBeUndefined()
   await Bun.write(file, JSON.stringify({ ...records.primary, format: 2 }))
-  expect(await volumeRollbackObstacle(directory.path)).toEndWith('the new mirrors of retail/data-db-0')
+  expect(await volumeRollbackObstacle(directory.path)).toEndWith('or mirrors of retail/data-db-0')
 })

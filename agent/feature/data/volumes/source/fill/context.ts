@@ -13,6 +13,8 @@ export interface SourceContext {
   peers: Pick<Peers, 'tunnels' | 'members'>
   /** Whether the node is a member, or a former member that nobody has given up. */
   isKnown(node: string): boolean
+  /** Whether the cluster's upgrade is confirmed. */
+  isUpgraded(): boolean
   possibleHolders(): string[]
   holders: HolderReports
   clusterVolumes: {

@@ -23,7 +23,7 @@ import { modeOfClass, volumeSupportOf } from '../../../../../control/object/repl
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import { withMirrorPreference } from '../../control/classes.ts'
-import { persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
+import { filesystemFor, persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
 import { prefersMirror, readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
 import { awaitedOrphan } from '../../shared/awaited-orphan.ts'
@@ -44,7 +44,7 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
 
 /** Prepares the cluster for volumes of the class, and returns the Volume that the PVC gets on this node. */
 export async function preparedVolume(
-  { client, nodeName }: SourceContext,
+  { client, nodeName, fills, isUpgraded }: SourceContext,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   name: string,
@@ -52,6 +52,11 @@ export async function preparedVolume(
 ): Promise<ReplicatedVolume> {
   await prepareForVolumes(client, nameOf(storageClass))
   const volume = volumeFor(claim, storageClass, name, nodeName, source)
+  const cloned = source.kind === 'clone' || source.kind === 'snapshot' ? source.volume : undefined
+  // An orphaned image has no Volume.
+  const origin =
+    cloned && (fills.holder?.images.get(cloned)?.record ?? (await client.resource(replicatedVolumes).get(cloned)).spec)
+  volume.spec.filesystem = filesystemFor(origin || undefined, isUpgraded())
   return prefersMirror(storageClass) ? withMirrorPreference(volume) : volume
 }
 

@@ -51,6 +51,7 @@ function contextOf({ reports = {}, nodes = [], folderNode, folders = [], trash =
     peers: { members: () => Object.keys(members).map((name) => ({ name })) },
     isKnown: (name: string) => nodes.includes(name),
     possibleHolders: () => nodes,
+    isUpgraded: () => true,
     holders: { ask },
     clusterVolumes: { list: async () => ({ volumes: folders, trash, unanswered: [] }) },
     fills: { holder: { images: { get: () => ({}) } } },

@@ -1,8 +1,9 @@
 /** The model of volume images. Their content is a set of the client's writes. */
-import { imageBytesFor } from '../../../../../../api/object/volume-kind.ts'
+
 import type { Freshness } from '../../../../data/volumes/copy/lag.ts'
 import type { Version } from '../../../../data/volumes/decision/lineage.ts'
 import type { Image, ImageRecord, NewImage } from '../../../../data/volumes/image/image.ts'
+import { mirroredBytesFor } from '../../../../data/volumes/image/image-file.ts'
 import { MirrorModel } from '../../../../data/volumes/test/simulator/mirror-model.ts'
 import type { Writes } from '../../../../data/volumes/test/simulator/world.ts'
 import type { Server } from './server.ts'
@@ -23,7 +24,7 @@ export class MemoryImage implements Partial<Image> {
     public record: ImageRecord,
     private readonly server: Server,
   ) {
-    this.mirror.fileBytes = imageBytesFor(record)
+    this.mirror.fileBytes = mirroredBytesFor(record)
   }
 
   /** The writable subvolume. It is the same with and without a mirror. */
@@ -73,7 +74,7 @@ export class MemoryImage implements Partial<Image> {
   }
 
   allocate(sizeBytes: number): Promise<void> {
-    this.mirror.fileBytes = imageBytesFor({ sizeBytes })
+    this.mirror.fileBytes = mirroredBytesFor({ ...this.record, sizeBytes })
     return this.note({ sizeBytes })
   }
 
@@ -87,7 +88,8 @@ export class MemoryImage implements Partial<Image> {
   fault = () => undefined
   close = () => this.unmount()
   reserve = () => this.note({ isShelved: undefined })
-  resize = async (sizeBytes: number) => !this.record.isLayered || this.deviceBytes >= imageBytesFor({ sizeBytes })
+  resize = async (sizeBytes: number) =>
+    !this.record.isLayered || this.deviceBytes >= mirroredBytesFor({ ...this.record, sizeBytes })
   snapshots = async () => []
   usage = async () => ({ usedBytes: 0, spareBytes: this.record.sizeBytes })
   diskUsage = async () => ({ fileBytes: this.mirror.fileBytes, allocatedBytes: this.mirror.fileBytes })

@@ -1,12 +1,10 @@
 /** Planned changes of a mirror: its beginning, growth, another standby, the trash and the weekly check. */
-import {
-  imageBytesFor,
-  protectedClassName,
-  volumeSupportAnnotation,
-} from '../../../../../../../api/object/volume-kind.ts'
+
+import { protectedClassName, volumeSupportAnnotation } from '../../../../../../../api/object/volume-kind.ts'
 import * as refs from '../../../../../../../api/schema/generated/resources.ts'
 import { nameOf } from '../../../../../../control/object/meta.ts'
 import { undeleteVolume } from '../../../../../data/volumes/control/trash.ts'
+import { mirroredBytesFor } from '../../../../../data/volumes/image/image-file.ts'
 import type { StoredNote } from '../../../../../data/volumes/mirror/side.ts'
 import { namespace, onMain } from '../../simulator/objects.ts'
 import { regions } from '../mirrors.ts'
@@ -46,7 +44,8 @@ const expectGrown = (shop: Shop): Promise<void> =>
     () =>
       shop.volume!.status.capacityBytes === 2 ** 31 &&
       shop.servers.every(
-        ({ mirror }) => mirror.status?.header.geometry.sizeBytes === imageBytesFor({ sizeBytes: 2 ** 31 }),
+        ({ mirror }) =>
+          mirror.status?.header.geometry.sizeBytes === mirroredBytesFor({ ...shop.volume!.spec, sizeBytes: 2 ** 31 }),
       ),
   )
 
