@@ -3,7 +3,8 @@ import { afterEach, expect, test } from 'bun:test'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import { until } from '../lab/until.ts'
-import { create, hasCopyOf, imagesOn, logged, sizedClaim, storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { create, imagesOn, logged, sizedClaim, storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { hasCopyOf } from '../storage/stored-snapshots.ts'
 
 let lab: Lab | undefined
 afterEach(() => lab?.close(), 120_000)
@@ -45,7 +46,7 @@ test('a volume is copied, a drain takes it along with its last write, and it ret
   again.spec!.volumes!.push({ name: 'work', ephemeral: { volumeClaimTemplate: { spec: claim('work').spec! } } })
   await create(s1, again)
   expect((await logged(s1, 'again', /read (.*)/, 100_000))[1]).toBe('first last')
-  await until('both have the data again', () => [s1, s2].every((server) => hasCopyOf(server, 'words')), 100_000)
+  for (const server of [s1, s2]) await until('both have the data again', () => hasCopyOf(server, 'words'), 100_000)
   const scratch = await s1.kubectl(['get', 'pvc/again-work', '-o', 'jsonpath={.spec.volumeName}'])
   await s1.kubectl(['delete', 'pod/again'])
   await until('the scratch PV is gone', async () => !(await s1.kubectl(['get', 'pv'])).includes(scratch), 100_000)

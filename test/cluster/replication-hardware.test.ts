@@ -1,15 +1,15 @@
 /** A `copied` volume with `--storage-network` and `--replica-dir`. Mirrors are in test/storage/mirrored.long.ts. */
 import { afterEach, expect, test } from 'bun:test'
-import { existsSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { listDirectory } from '../../agent/worker/host/list-directory.ts'
 import { Lab } from '../lab/lab.ts'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
 import { until } from '../lab/until.ts'
 import { create, logged, sizedClaim, storageClass } from '../storage/copied-volumes.ts'
+import { hasCopyOf } from '../storage/stored-snapshots.ts'
 
 let lab: Lab | undefined
 let disk: SmallDisk | undefined
@@ -41,13 +41,8 @@ test('copies take the storage network to the second disk, and wait while that ne
   await create(s1, storageClass('often', { every: '2s' }), sizedClaim('data', '32Mi', 'often'), writer)
   await s2.start(['--join', await s1.token(), '--replica-dir', second])
   await logged(s1, 'writer', /written/, 100_000)
-  // Old snapshots are deleted every two seconds, and a glob throws if one goes while it scans.
-  const entries = (directory: string) => listDirectory(directory).map((name) => join(directory, name))
-  const hasCopyOf = (file: string) =>
-    entries(join(second, '.images'))
-      .flatMap((image) => entries(join(image, 'mount/snapshots')))
-      .some((snapshot) => existsSync(join(snapshot, file)))
-  await until('the second disk has a copy', () => hasCopyOf('first'), 100_000)
+  await until('the second disk has a copy', () => hasCopyOf(s2, 'first'), 100_000)
+  expect(readdirSync(join(second, '.images'))).toHaveLength(1)
   const sentBytes = async () => JSON.parse(await ip(s1, '-json -stats link show storage'))[0].stats64.tx.bytes as number
   expect(await sentBytes()).toBeGreaterThan(4_000_000)
 
@@ -56,8 +51,8 @@ test('copies take the storage network to the second disk, and wait while that ne
   await until('the volume names the cause', async () =>
     (await s1.ask('volumes', 'show', 'default/data')).includes('no working interface in the storage network'),
   )
-  expect(hasCopyOf('later')).toBe(false)
+  expect(await hasCopyOf(s2, 'later')).toBe(false)
   await until('s1 warns', async () => JSON.stringify(await s1.status()).includes('storage-network-missing'))
   await ip(s2, 'link set storage up')
-  await until('the copy catches up', () => hasCopyOf('later'), 100_000)
+  await until('the copy catches up', () => hasCopyOf(s2, 'later'), 100_000)
 }, 400_000)

@@ -9,7 +9,8 @@ import { Logind } from '../lab/logind.ts'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
-import { create, hasCopyOf, logged, sizedClaim, storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { create, logged, sizedClaim, storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { hasCopyOf } from '../storage/stored-snapshots.ts'
 
 setDefaultTimeout(400_000)
 

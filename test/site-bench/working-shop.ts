@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Server } from '../lab/server.ts'
 import { isServing, Shop, smallShop } from '../lab/sites/shop.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
-import { newestVersionsOn, storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { storageClass, volumesOf } from '../storage/copied-volumes.ts'
+import { newestVersionsOn } from '../storage/stored-snapshots.ts'
 import { type ProcessCost, processCosts, stopDiskInitialization, writtenBytes } from './server-cost.ts'
 
 /** In the order in which one cluster can run them. The folder comes first, because a replicated volume leaves code loaded. */
@@ -57,7 +58,7 @@ export class WorkingShop {
     if (scene === 'folder') return
     await shop.until(`the volume has its ${scene}`, async () => {
       await Bun.sleep(1000)
-      if (scene === 'copy') return this.#sequence() > 0
+      if (scene === 'copy') return (await this.#sequence()) > 0
       return (await volumesOf(shop.office)).some(({ status }) => status.mirror?.state === 'current')
     })
   }
@@ -71,11 +72,11 @@ export class WorkingShop {
       atMs: performance.now(),
     })
     await resetUplinkMeter(uplink)
-    const [startMs, firstSequence] = [performance.now(), this.#sequence()]
+    const [startMs, firstSequence] = [performance.now(), await this.#sequence()]
     const before = await Promise.all(this.#servers.map(sample))
     await sleep(seconds * 1000, undefined, { signal: shop.cluster.signal })
     const after = await Promise.all(this.#servers.map(sample))
-    const copies = this.#sequence() - firstSequence
+    const copies = (await this.#sequence()) - firstSequence
     const { bytes } = await readUplinkMeter(uplink)
     const totalSeconds = (performance.now() - startMs) / 1000
     await this.#assertRunning()
@@ -131,7 +132,7 @@ export class WorkingShop {
   }
 
   /** Of the standby's newest version, whose name is copy-EPOCH-SEQUENCE-... */
-  #sequence(): number {
-    return Number(/copy-\d+-(\d+)-[^/]*$/.exec(newestVersionsOn(this.#servers[1]!)[0] ?? '')?.[1] ?? 0)
+  async #sequence(): Promise<number> {
+    return Number(/copy-\d+-(\d+)-[^/]*$/.exec((await newestVersionsOn(this.#servers[1]!))[0] ?? '')?.[1] ?? 0)
   }
 }

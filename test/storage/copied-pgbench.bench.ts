@@ -10,8 +10,9 @@ import { loadavg } from 'node:os'
 import { basename } from 'node:path'
 import { output } from '../lab/command.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
-import { create, hasCopyOf, logged, sizedClaim } from './copied-volumes.ts'
+import { create, logged, sizedClaim } from './copied-volumes.ts'
 import { databaseSet, postgresShell } from './databases.ts'
+import { hasCopyOf } from './stored-snapshots.ts'
 
 const rounds = Number(process.argv[2] ?? 3)
 const countsBytes = process.argv[3] === 'bytes'

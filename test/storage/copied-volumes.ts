@@ -1,7 +1,5 @@
 /** Creates and observes `copied` volumes on the servers of a lab. */
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import type { Ledger } from '../../agent/feature/data/volumes/copy/ledger.ts'
+import { readFileSync } from 'node:fs'
 import { type ReplicatedVolume, volumeDriver } from '../../api/object/volume-kind.ts'
 import { claim, manifest } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
@@ -26,24 +24,13 @@ export async function volumesOf(server: Server): Promise<ReplicatedVolume[]> {
   return JSON.parse(await server.kubectl(['get', '--raw', '/apis/skein.local/v1/volumes'])).items
 }
 
-/** The top levels of a server's mounted images. */
+/** The top levels of a server's mounted images. A copy of an ext4 volume is not mounted. */
 export function imagesOn({ dataDirectory }: Server): string[] {
-  const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n')
-  const tops = mounts.filter((line) => line.includes(',subvol=/ ')).map((line) => line.split(' ')[1]!)
-  return tops.filter((path) => path.startsWith(`${dataDirectory}/`))
+  const points = readFileSync('/proc/self/mounts', 'utf8')
+    .split('\n')
+    .map((line) => line.split(' ')[1] ?? '')
+  return points.filter((path) => path.startsWith(`${dataDirectory}/`) && /\/\.images\/[^/]+\/mount$/.test(path))
 }
-
-/** For each image that has one, the folder of its newest version. */
-export function newestVersionsOn(server: Server): string[] {
-  return imagesOn(server).flatMap((top) => {
-    const file = join(top, 'copies.json')
-    const newest = existsSync(file) && (JSON.parse(readFileSync(file, 'utf8')) as Ledger).versions.at(-1)
-    return newest ? join(top, 'snapshots', newest.name) : []
-  })
-}
-
-export const hasCopyOf = (server: Server, file: string): boolean =>
-  newestVersionsOn(server).some((folder) => existsSync(join(folder, file)))
 
 /** Waits for a match in a pod's log, whose lines begin with their time. */
 export async function logged(

@@ -1,14 +1,14 @@
 /** `copied` volumes under PostgreSQL and SQLite on real agents, with the default of one copy a minute. Each test prints its figures. */
 import { afterEach, expect, test } from 'bun:test'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
-import { join } from 'node:path'
 import { output } from '../lab/command.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster, type SiteClusterOptions } from '../lab/sites/site-cluster.ts'
 import { until } from '../lab/until.ts'
-import { create, hasCopyOf, imagesOn, logged, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
+import { create, imagesOn, logged, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
 import { countingScript, databaseSet } from './databases.ts'
+import { hasCopyOf, snapshotsOn } from './stored-snapshots.ts'
 
 let cluster: SiteCluster
 afterEach(() => cluster.close(), 300_000)
@@ -16,8 +16,7 @@ afterEach(() => cluster.close(), 300_000)
 const print = (figures: string) => console.log(`${figures}, load ${loadavg()[0]!.toFixed(1)}`)
 const inPod = (server: Server, script: string) =>
   server.kubectl(['exec', 'db-0', '--', 'sh', '-c', script], { timeoutMs: 900_000 })
-const divergedOn = (server: Server) =>
-  imagesOn(server).flatMap((top) => readdirSync(join(top, 'snapshots')).filter((name) => name.startsWith('diverged')))
+const divergedOn = (server: Server) => snapshotsOn(server, /^diverged/)
 
 async function startDatabases(options: SiteClusterOptions, size: string, parameters: Record<string, string> = {}) {
   cluster = await SiteCluster.open('vols', { perSite: options.nodes, ...options })
@@ -60,11 +59,11 @@ test('a cable is pulled, both sides write, and both versions stay readable', asy
   expect(Math.max(...isolated.values())).toBeGreaterThan(promoted.atMs - 5000)
 
   await cluster.plugIn(primary)
-  await until('the former primary keeps its version', () => divergedOn(primary).length === 1, 300_000)
+  await until('the former primary keeps its version', async () => (await divergedOn(primary)).length === 1, 300_000)
   await untilCopied(copy, primary, 'after')
   expect(await copy.kubectl(['get', 'events'])).toContain('VolumeDiverged')
   await until('status warns', async () => JSON.stringify(await primary.status()).includes('volume-diverged'))
-  await copy.ask('volumes', 'clone', 'default/db', '--diverged', divergedOn(primary)[0]!, '--to', 'other')
+  await copy.ask('volumes', 'clone', 'default/db', '--diverged', (await divergedOn(primary))[0]!, '--to', 'other')
   await create(copy, databaseSet('other', countingScript))
   const kept = await reopened(copy, 'other-0')
   expect(kept.row).toBeGreaterThanOrEqual(Math.max(...isolated.keys()))
@@ -87,5 +86,5 @@ test('a drain with 1 GB loses nothing', async () => {
   print(`drain: down for ${(atMs - lastMs) / 1000} s, peak memory of the agents ${peaks.join(' and ')} kB`)
   expect(row).toBeGreaterThanOrEqual(lastRow)
   expect(await checksum(copy)).toBe(written)
-  expect(divergedOn(primary)).toEqual([])
+  expect(await divergedOn(primary)).toEqual([])
 }, 3600_000)

@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { CopyScene, type SceneNode } from '../../agent/feature/data/volumes/copy/test/copy-scene.ts'
-import { releaseImages } from '../../agent/feature/data/volumes/image/loop.ts'
+import { CopyScene } from '../../agent/feature/data/volumes/copy/test/copy-scene.ts'
+import { switchOff } from '../../agent/feature/data/volumes/image/test/real-images.ts'
 import { output } from '../lab/command.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
 
@@ -33,14 +33,7 @@ async function append(count: number): Promise<void> {
   }
 }
 
-/** The number of the last committed transaction. */
-async function generationOf(node: SceneNode): Promise<number> {
-  const superblock = await output(['btrfs', 'inspect-internal', 'dump-super', `${node.image().directory}/image`])
-  return Number(/^generation\s+(\d+)/m.exec(superblock)![1])
-}
-
 const sample = async () => ({
-  generations: await Promise.all(nodes.map(generationOf)),
   sequence: (await copy.report()).newest?.sequence ?? 0,
   disks: await Promise.all(nodes.map(({ directory }) => writesBelow(directory))),
 })
@@ -64,11 +57,10 @@ try {
     const gigabytes = (((last.bytes - first.bytes) / seconds) * 86_400) / 1e9
     const flushes = ((last.flushes - first.flushes) / seconds) * 60
     figures.push(`${role} GB/day ${gigabytes.toFixed(1)}`, `${role} flushes/minute ${flushes.toFixed(0)}`)
-    figures.push(`${role} commits ${after.generations[index]! - before.generations[index]!}`)
   }
   console.log(`copy-writes: ${figures.join(', ')}`)
 } finally {
-  for (const node of nodes) await node.stop().then(() => releaseImages(node.directory))
+  for (const node of nodes) await node.stop().then(() => switchOff(node.directory))
   for (const disk of disks) await disk.detach()
   await scene.close()
 }

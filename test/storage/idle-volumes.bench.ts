@@ -4,7 +4,8 @@ import { loadavg } from 'node:os'
 import { claimed, scriptPod } from '../lab/script-pod.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { readUplinkMeter, resetUplinkMeter } from '../lab/sites/uplink-meter.ts'
-import { create, logged, newestVersionsOn, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
+import { create, logged, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
+import { newestVersionsOn } from './stored-snapshots.ts'
 
 const minutes = Number(process.argv[2] ?? 60)
 const names = Array.from({ length: 20 }, (_, index) => `v${index}`)
@@ -19,11 +20,13 @@ const cpuSeconds = (pid: number | undefined) =>
     .slice(13, 17)
     .reduce((sum, ticks) => sum + Number(ticks) / 100, 0)
 
+const newestVersions = async () => (await Promise.all(cluster.servers.map(newestVersionsOn))).flat()
+
 async function observe() {
   return {
     revision: Number(JSON.parse(await first.kubectl(['get', '--raw', '/api/v1/namespaces'])).metadata.resourceVersion),
     volumes: (await volumesOf(first)).map(({ metadata }) => `${metadata!.name}@${metadata!.resourceVersion}`),
-    versions: cluster.servers.flatMap(newestVersionsOn),
+    versions: await newestVersions(),
     cpuSeconds: cluster.servers.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0),
     traffic: await first.ask('network', '--traffic'),
   }
@@ -42,8 +45,7 @@ try {
   }
   for (const name of names) await logged(first, name, /written/, 600_000)
   await cluster.until('all volumes are copied', async () => {
-    const files = cluster.servers.flatMap(newestVersionsOn).map((folder) => readFileSync(`${folder}/file`))
-    return files.length === 2 * names.length
+    return (await newestVersions()).length === 2 * names.length
   })
   await Bun.sleep(70_000)
   // Events expire after an hour, which would count as writes.

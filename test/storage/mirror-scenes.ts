@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { LineProcess } from '../lab/line-process.ts'
 import type { Server } from '../lab/server.ts'
 import type { LanTill } from '../lab/sites/lan-till.ts'
-import { hasCopyOf, sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
+import { sizedClaim, storageClass, volumesOf } from './copied-volumes.ts'
 import { untilSellsWithoutLoss, whileSelling } from './mirrored-sales.ts'
+import { hasCopyOf } from './stored-snapshots.ts'
 
 /** The port to which a `LanTill` connects. */
 const nodePort = 30432

@@ -1,6 +1,6 @@
 /** Snapshots, clones, conversion and backups of `copied` volumes on real agents, under PostgreSQL and SQLite. */
 import { afterEach, expect, test } from 'bun:test'
-import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Outcome } from '../../agent/feature/data/backup/volume/model/rpc.ts'
 import { snapshotApiVersion, snapshotGroup } from '../../agent/feature/data/volumes/snapshot/kinds.ts'
@@ -13,6 +13,7 @@ import { until, untilEqual } from '../lab/until.ts'
 import { OutsideHost } from '../outside/outside-host.ts'
 import { create, imagesOn, logged, sizedClaim, volumesOf } from './copied-volumes.ts'
 import { countingScript, databaseSet } from './databases.ts'
+import { snapshotsOn } from './stored-snapshots.ts'
 
 let lab: Lab
 let outside: OutsideHost | undefined
@@ -98,15 +99,13 @@ test('snapshots, clones and diverged versions become new PVCs on any node', asyn
   )
   await logged(s1, 'clone', /word second/)
 
-  const snapshotsOn = (server: Server, pattern: RegExp) =>
-    imagesOn(server).flatMap((top) => readdirSync(join(top, 'snapshots')).filter((name) => pattern.test(name)))
-  await until('the copy has the snapshot', () => snapshotsOn(s1, /^user-/).length === 1)
+  await until('the copy has the snapshot', async () => (await snapshotsOn(s1, /^user-/)).length === 1)
   await write('third')
   await s2.powerOff()
   await s1.ask('volumes', 'promote', 'default/data', '--yes', '--force')
   await up(s2)
-  await until('the former primary keeps its version', () => snapshotsOn(s2, /^diverged/).length === 1)
-  const [version = ''] = snapshotsOn(s2, /^diverged/)
+  await until('the former primary keeps its version', async () => (await snapshotsOn(s2, /^diverged/)).length === 1)
+  const [version = ''] = await snapshotsOn(s2, /^diverged/)
   expect(await refusal(s1, 'clone', 'default/data', '--to', 'lost', '--diverged', 'other')).toContain(`s2/${version}`)
   await s1.ask('volumes', 'clone', 'default/data', '--to', 'lost', '--diverged', version)
   await create(s1, podOn('s1', 'lost'))
@@ -123,8 +122,9 @@ test('snapshots, clones and diverged versions become new PVCs on any node', asyn
   )
   await logged(s1, 'old', /word first/)
   await s1.kubectl(['delete', 'volumesnapshot/first'])
-  await until('no snapshot is left', () =>
-    [s1, s2].every((server) => snapshotsOn(server, /^(user|temp)-/).length === 0),
+  await until(
+    'no snapshot is left',
+    async () => (await Promise.all([s1, s2].map((server) => snapshotsOn(server, /^(user|temp)-/)))).flat().length === 0,
   )
 }, 900_000)
 

@@ -85,6 +85,9 @@ export async function playMirrorScene(shop: Shop, report: (step: string) => void
   const kubectl = (line: string): Promise<string> => bystander.kubectl(['-n', 'retail', ...line.split(' ')])
   await kubectl('patch pvc left -p {"spec":{"resources":{"requests":{"storage":"96Mi"}}}}')
   await kubectl('wait pvc/left --for=jsonpath={.status.capacity.storage}=96Mi --timeout=120s')
+  // Without CAP_SYS_RESOURCE, the pod restarts.
+  await client.untilWritten(3)
+  cast = await untilMirrored(shop, bystander)
   await kubectl('exec writer-0 -- dd if=/dev/urandom of=/left/large bs=1M count=48 conv=fsync')
 
   for (const role of ['standby', 'primary'] as const) {

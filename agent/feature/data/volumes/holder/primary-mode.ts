@@ -1,4 +1,5 @@
 /** How a primary puts the mirror below a plain image. See DESIGN.md. */
+import { sizeText } from '../control/objects.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import { withOutdatedMirror } from '../decision/primary-change.ts'
 import type { HeldState } from './held-state.ts'
@@ -9,7 +10,8 @@ import { publishReadiness } from './replica-mode.ts'
 export class PrimaryMode {
   /** The mirror is added as soon as no pod uses the volume. */
   #isDue = false
-  #hasRestartedPods = false
+  /** What the pods were last restarted for. */
+  #restartPurpose: string | undefined
   /** After a failure, the next attempt waits until a pod has used the volume again. */
   #failure: 'recent' | 'earlier' | undefined
 
@@ -33,12 +35,6 @@ export class PrimaryMode {
   async lead(): Promise<number | undefined> {
     const { held } = this
     if (this.#growsOffline && !this.#isUsed) await held.unmount()
-    else if (this.#growsOffline)
-      held.event(
-        'Normal',
-        'FileSystemResizePending',
-        `Restart the pods: Skein lacks CAP_SYS_RESOURCE on ${held.parts.nodeName}, so it cannot grow a volume in use.`,
-      )
     const epoch = await this.#leadAsPossible().catch((error: unknown) => {
       this.#isDue = false
       throw error
@@ -62,7 +58,12 @@ export class PrimaryMode {
     const hasNeighbour = status.mirror !== undefined || status.copies.length > 0
     const pods = held.users().map(({ pod }) => pod)
     const mayRestart = pods.length > 0 && pods.every(survivesRestart)
-    if (this.#isDue && hasNeighbour && mayRestart && !this.#hasRestartedPods) return this.#restartPods()
+    if (this.#isDue && hasNeighbour && mayRestart) await this.#restartPods('AddingMirror', 'become a mirror')
+    if (this.#growsOffline && mayRestart)
+      await this.#restartPods(
+        'Resizing',
+        `grow to ${sizeText(held.image.record.sizeBytes)} on a node without CAP_SYS_RESOURCE`,
+      )
     const obstacle = this.#failure ? 'failed' : this.#isDue && !mayRestart ? 'in-use' : undefined
     if (spec.prefersMirror) await publishReadiness(held, held.layer ? 'ready' : obstacle)
   }
@@ -102,12 +103,13 @@ export class PrimaryMode {
     held.event('Warning', 'MirrorUnavailable', `Node ${held.parts.nodeName} could not set the mirror up: ${reason}`)
   }
 
-  async #restartPods(): Promise<void> {
+  async #restartPods(reason: string, purpose: string): Promise<void> {
+    if (this.#restartPurpose === purpose) return
     const { held } = this
     const { suspension } = held.parts
     const pods = held.users().map(({ pod }) => pod)
-    this.#hasRestartedPods = true
-    held.event('Normal', 'AddingMirror', 'The pods restart once, so that the volume can become a mirror.')
+    this.#restartPurpose = purpose
+    held.event('Normal', reason, `The pods restart once, so that the volume can ${purpose}.`)
     try {
       await suspension?.suspend(pods, maxGraceMs)
     } finally {
