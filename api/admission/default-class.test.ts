@@ -1,10 +1,11 @@
 import { expect, test } from 'bun:test'
 import { startTestServer } from '../../test/kubectl/test-server.ts'
+import { edgeLabel } from '../object/edge-node.ts'
 import { classDefaultedAnnotation, siteLabel } from '../object/site.ts'
 import { volumeDriver } from '../object/volume-kind.ts'
-import { namespaces, persistentvolumeclaims, storageclasses } from '../schema/generated/resources.ts'
+import { namespaces, nodes, persistentvolumeclaims, storageclasses } from '../schema/generated/resources.ts'
 
-test('protected replaces local-path as the default in a bound namespace, even before its site has a server', async () => {
+test('protected replaces local-path as the default in a bound namespace, and gives way where only a folder fits', async () => {
   const server = await startTestServer()
   await using _ = { [Symbol.asyncDispose]: () => server.stop() }
   const { client } = server
@@ -32,6 +33,16 @@ test('protected replaces local-path as the default in a bound namespace, even be
     expect(await classOf(spec)).toBe('local-path')
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'p', controller: true }]
   expect(await classOf({}, { ownerReferences })).toBe('local-path')
+
+  const unmarked = { metadata: { annotations: null } }
+  await classes.patch('local-path', unmarked, { type: 'merge' })
+  await classes.patch('skein-protected', { metadata: { annotations } }, { type: 'merge' })
+  expect(await classOf({}, {}, 'default')).toBe('skein-protected')
+  for (const spec of [{ volumeMode: 'Block' }, { volumeName: 'kept' }, { selector: {} }])
+    expect(await classOf(spec, {}, 'default')).toBe('local-path')
+  expect(await classOf({}, { ownerReferences }, 'default')).toBe('local-path')
+  await client.resource(nodes).create({ metadata: { name: 'till', labels: { ...labels, [edgeLabel]: 'true' } } })
+  expect(await classOf()).toBe('local-path')
 
   await classes.create({ metadata: { name: 'a-nas', annotations }, provisioner: 'example.com/nas' })
   expect(await classOf()).toBe('a-nas')

@@ -1,10 +1,11 @@
+import { isEdgeNode } from '../object/edge-node.ts'
 import type { ApiObject } from '../object/object.ts'
-import { boundSiteOf, classChosenAnnotation, classDefaultedAnnotation } from '../object/site.ts'
+import { boundSiteOf, classChosenAnnotation, classDefaultedAnnotation, siteOf } from '../object/site.ts'
 import { qualifiedResource } from '../object/status.ts'
 import { protectedClassName, volumeDriver } from '../object/volume-kind.ts'
 import type { AdmissionPlugin } from '../resource/admission.ts'
 import type { ClusterView } from '../resource/definition.ts'
-import { ingressclasses, namespaces, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
+import { ingressclasses, namespaces, nodes, persistentvolumes, storageclasses } from '../schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../schema/generated/types/core-v1.ts'
 
 interface Defaulted {
@@ -41,38 +42,40 @@ export const defaultClass: AdmissionPlugin = {
     const rule = defaulted[qualifiedResource(definition)]
     if (!rule || subresource !== '' || !object) return
     // The binder gives the default to a PVC that is older than the StorageClass, as in a new cluster.
-    if (operation === 'UPDATE' && context.isTrusted && current?.spec?.[rule.field] === undefined) protect(view, object)
+    if (operation === 'UPDATE' && context.isTrusted && current?.spec?.[rule.field] === undefined)
+      chooseBuiltIn(view, object)
     if (operation !== 'CREATE') return
     const isNamed =
       object.spec?.[rule.field] !== undefined || object.metadata.annotations?.[rule.annotation] !== undefined
     const { metadata, spec } = object
-    // After a webhook, the class may be the default of the first pass.
-    if (
-      !isReinvoked &&
-      spec?.storageClassName === 'local-path' &&
-      boundSiteOf(view.get(namespaces, '', metadata.namespace ?? '')?.object)
-    )
+    // After a webhook, the class may be the default of the first pass. A PVC that names its volume only repeats that volume's class.
+    if (!isReinvoked && spec?.storageClassName === 'local-path' && !spec.volumeName)
       metadata.annotations = { ...metadata.annotations, [classChosenAnnotation]: 'true' }
     const name = isNamed ? undefined : (classOfVolume(view, object) ?? newestDefault(view, rule))
     if (name === undefined) return
     object.spec = { ...object.spec, [rule.field]: name }
-    protect(view, object)
+    chooseBuiltIn(view, object)
   },
 }
 
-/** Replaces the default class local-path in a bound namespace. Any other default is an administrator's choice. */
-function protect(view: ClusterView, object: ApiObject): void {
-  if (object.spec?.storageClassName !== 'local-path' || !canProtect(view, object as PersistentVolumeClaim)) return
-  object.spec = { ...object.spec, storageClassName: protectedClassName }
-  object.metadata.annotations = { ...object.metadata.annotations, [classDefaultedAnnotation]: 'true' }
+/** Chooses between the two built-in defaults. Any other default is an administrator's choice. */
+function chooseBuiltIn(view: ClusterView, object: ApiObject): void {
+  const given = object.spec?.storageClassName
+  if ((given !== 'local-path' && given !== protectedClassName) || classOfVolume(view, object) !== undefined) return
+  const site = boundSiteOf(view.get(namespaces, '', object.metadata.namespace ?? '')?.object)
+  const isProtected = (given === protectedClassName || site) && canProtect(view, object as PersistentVolumeClaim, site)
+  if (!isProtected && !view.get(storageclasses, '', 'local-path')) return
+  object.spec = { ...object.spec, storageClassName: isProtected ? protectedClassName : 'local-path' }
+  if (isProtected) object.metadata.annotations = { ...object.metadata.annotations, [classDefaultedAnnotation]: 'true' }
 }
 
-/** The class is permanent, so it does not depend on the site's present servers. */
-function canProtect(view: ClusterView, { metadata, spec = {} }: PersistentVolumeClaim): boolean {
-  const site = boundSiteOf(view.get(namespaces, '', metadata?.namespace ?? '')?.object)
+/** The class is permanent, so a site that has one server or none may get it too. A site of edge nodes holds only folders. */
+function canProtect(view: ClusterView, { metadata, spec = {} }: PersistentVolumeClaim, site?: string): boolean {
   const isEphemeral = metadata?.ownerReferences?.some(({ kind, controller }) => kind === 'Pod' && controller)
-  if (!site || isEphemeral || spec.volumeName || spec.selector) return false
+  if ((isEphemeral && !spec.dataSource && !spec.dataSourceRef) || spec.volumeName || spec.selector) return false
   if (spec.volumeMode === 'Block' || spec.volumeAttributesClassName) return false
+  const members = site ? view.list(nodes).filter((node) => siteOf(node) === site) : []
+  if (members.length > 0 && members.every(isEdgeNode)) return false
   return view.get(storageclasses, '', protectedClassName)?.object.provisioner === volumeDriver
 }
 

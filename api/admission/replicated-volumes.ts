@@ -109,8 +109,7 @@ function sharingObstacle(claim: PersistentVolumeClaim, view: AdmissionRequest['v
   const isReplicated = provisioner === volumeDriver || view.get(replicatedVolumes, '', volumeName) !== undefined
   if (!isReplicated && !provisionsFolders(provisioner)) return undefined
   if (!isForManyNodes(claim)) return 'only a ReadWriteMany or ReadOnlyMany PVC can be shared'
-  if (!isReplicated)
-    return `the class ${storageClassName} cannot be shared: use a protected namespace, or the class mirrored`
+  if (!isReplicated) return `the class ${storageClassName} cannot be shared: name the class skein-protected`
   const reports = view.list(nodes).flatMap(({ metadata }) => metadata.annotations?.[volumeSupportAnnotation] ?? [])
   return reports.length === 0 || reports.some((text) => text.includes('"shares":true'))
     ? undefined

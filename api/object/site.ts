@@ -53,6 +53,9 @@ export const protectLabel = 'skein.local/protect'
 export const declinesProtection = (namespace: KubernetesObject | undefined): boolean =>
   namespace?.metadata?.labels?.[protectLabel] === 'false'
 
+export const isComposeProject = (namespace: KubernetesObject | undefined): boolean =>
+  namespace?.metadata?.labels?.['skein.local/compose-project'] !== undefined
+
 export const zoneLabel = 'topology.kubernetes.io/zone'
 
 /** On a Node: the value that Skein gave to the zone label. Any other value of that label was set by somebody else. */
@@ -72,10 +75,10 @@ export function silentNeighboursOf(node: KubernetesObject | undefined): string[]
   return node?.metadata?.annotations?.[silentNeighboursAnnotation]?.split(',').filter(Boolean) ?? []
 }
 
-/** On a PVC that was created in a bound namespace and asked for the class local-path itself, so it is meant to have no replica. */
+/** On a PVC that asked for the class local-path itself, so it is meant to have no replica. */
 export const classChosenAnnotation = 'skein.local/class-chosen'
 
-/** On a PVC that got the class skein-protected by default. It gets a local-path folder if its pod's node cannot hold a replicated volume. */
+/** On a PVC that got the class skein-protected by default. */
 export const classDefaultedAnnotation = 'skein.local/class-defaulted'
 
 /** On the Volume of such a PVC, until its site first has a second server. The missing replica raises no warning meanwhile. */

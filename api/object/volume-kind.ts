@@ -49,6 +49,8 @@ export interface VolumeSpec {
   origin?: { namespaceUid?: string; storageClassName?: string; accessModes?: string[]; mountOptions?: string[] }
   policy: CopyPolicy
   source?: VolumeSource
+  /** How much data an ext4 volume gets from its source, if that is known. Only placement reads it. */
+  contentBytes?: number
 }
 
 /** A planned change of the primary, which loses nothing. */
@@ -193,6 +195,8 @@ export interface VolumeSupport {
   modes: VolumeMode[]
   /** Room for further images, including what would give way to them. Rounded down coarsely, so that an idle node does not rewrite it. */
   freeBytes: number
+  /** The node holds only images with the other filesystem. Published once the upgrade from release 0.6.0 is confirmed. */
+  lacksFilesystem?: 'ext4' | 'btrfs'
   /** The node's `--storage-network`. */
   storageNetwork?: string
   /** The node can mount and serve shared volumes. */
@@ -235,7 +239,32 @@ export function imageBytesFor({ sizeBytes, filesystem }: Pick<VolumeSpec, 'sizeB
   return (filesystem ? Math.max(16, Math.ceil(mebibytes)) : Math.ceil(mebibytes * 1.25) + 256) * 2 ** 20
 }
 
-/** The built-in StorageClass with a replica and automatic failover. It is the default in bound namespaces. */
+/** What decides whether a node can hold an image of a volume. */
+export type ImageNeeds = Pick<VolumeSpec, 'mode' | 'sizeBytes' | 'filesystem' | 'contentBytes'>
+
+/** The journal and the metadata of an empty ext4 image. */
+const emptyImageBytes = 64 * 2 ** 20
+
+/** The free space that a new holder needs. The size of an ext4 volume is a limit, and reserves nothing. */
+export function roomBytesFor(needs: Omit<ImageNeeds, 'mode'>): number {
+  const usedBytes = Math.ceil((needs.contentBytes ?? 0) / 2 ** 20) * 2 ** 20 + emptyImageBytes
+  return Math.min(imageBytesFor(needs), needs.filesystem ? usedBytes : Number.POSITIVE_INFINITY)
+}
+
+export function supportsImage(
+  support: { modes: readonly VolumeMode[] } & Pick<VolumeSupport, 'lacksFilesystem'>,
+  { mode, filesystem }: ImageNeeds,
+): boolean {
+  return support.modes.includes(mode) && support.lacksFilesystem !== (filesystem ?? 'btrfs')
+}
+
+/**
+ * On a PVC whose provisioner has refused the scheduler's node: the `filesystem` and `contentBytes` of its volume, as JSON. Without
+ * it, the scheduler assumes an empty ext4 volume.
+ */
+export const imageNeedsAnnotation = 'skein.local/image-needs'
+
+/** The built-in StorageClass with a mirror and automatic failover. It is the default once a site has two servers, and in bound namespaces. */
 export const protectedClassName = 'skein-protected'
 
 /** On a `copied` StorageClass, with the value `true`: its volumes get a mirror, and never fail over with a loss. */

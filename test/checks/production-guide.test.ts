@@ -6,10 +6,10 @@ test.each(['one-network', 'shops'] as const)('the long test has a machine for ev
   expect(readSteps(page).flatMap(({ blocks }) => blocks)).toHaveLength(page.match(/```/g)!.length / 2)
 })
 
-test('the guide for one network has at most 15 commands, one on each line', () => {
+test('the guide for one network has at most 14 commands, one on each line', () => {
   const blocks = readSteps(readGuide('one-network')).flatMap((step) => step.blocks)
   const lines = blocks.flatMap(({ file, text }) => (file ? [] : text.trim().split('\n')))
-  expect(lines.length).toBeLessThanOrEqual(15)
+  expect(lines.length).toBeLessThanOrEqual(14)
   expect(lines.filter((line) => /&&|\$\(|;(?! do)/.test(line))).toEqual([])
 })
 

@@ -5,7 +5,7 @@ import { edgeTaint, ingressNamespacesAnnotation } from '../../api/object/edge-no
 import { createCa, issueCertificate } from '../../mesh/identity/certificate.ts'
 import { runWebPods, secretOf, untilReached } from '../lab/edge/workload.ts'
 import { Lab } from '../lab/lab.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 
@@ -42,7 +42,7 @@ test('it provisions, mounts and reclaims a local-path volume', async () => {
     mounts: [{ name: 'data', mountPath: '/data' }],
     written: '/data/file',
   })
-  await apply(claim('data'), pod)
+  await apply(folderClaim('data'), pod)
   await hub.kubectl(['wait', '--for=condition=Ready', '--timeout=100s', 'pod/writer'])
   const path = await field('pv', '.items[0].spec.local.path')
   expect(await Bun.file(`${path}/file`).text()).toBe('kept\n')

@@ -11,7 +11,7 @@ import { run } from '../lab/command.ts'
 import { runWebPods, secretOf, untilReached } from '../lab/edge/workload.ts'
 import type { Host } from '../lab/host.ts'
 import { Lab } from '../lab/lab.ts'
-import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 import { create } from '../storage/copied-volumes.ts'
@@ -147,7 +147,7 @@ describe('an edge node behind NAT', () => {
         await create(peer, volumePod)
         await peer.kubectl(['wait', 'pod/db', '--for=condition=Ready', '--timeout=200s'])
       }
-      await create(peer, claim('data'))
+      await create(peer, folderClaim('data'))
       await start()
       await write('monday')
       expect(await volume('backup')).toContain('consistent')

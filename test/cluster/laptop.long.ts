@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { mkdirSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { builtClient, Laptop } from '../lab/laptop.ts'
-import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SiteCluster } from '../lab/sites/site-cluster.ts'
 import { checksumOf, UpgradeScene } from '../lab/sites/upgrade-scene.ts'
@@ -91,7 +91,7 @@ test("she restores the shop's volume", async () => {
     await first.kubectl(['delete', 'pod', 'db'])
     return orders
   }
-  await create(first, claim('data'))
+  await create(first, folderClaim('data'))
   await sell('monday')
   await skein('volumes backup default/data')
   await sell('tuesday')

@@ -8,6 +8,7 @@ import { writeImageArchive } from '../fixtures/images/archive.ts'
 import { makeImages } from '../fixtures/images/make.ts'
 import { output } from '../lab/command.ts'
 import { claim, claimed, manifest } from '../lab/script-pod.ts'
+import type { Server } from '../lab/server.ts'
 import { playMirrorScene } from '../lab/sites/mirror-scene.ts'
 import { Shop } from '../lab/sites/shop.ts'
 import { tellingService } from '../lab/telling-pods.ts'
@@ -28,9 +29,15 @@ const template = {
 }
 const metadata = { name: 'db' }
 const small = { resources: { requests: { storage: '64Mi' } } }
+const database = (more = {}) => ({
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata,
+  spec: { selector: { matchLabels: labels }, template: { ...template, spec: { ...template.spec, ...more } } },
+})
 const application = manifest(
-  claim('data', small),
-  { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { selector: { matchLabels: labels }, template } },
+  claim('data', { ...small, storageClassName: 'local-path' }),
+  database(),
   tellingService('db', 'db', { type: 'LoadBalancer', ports: [{ port: 8080 }] }),
   {
     apiVersion: 'networking.k8s.io/v1',
@@ -74,7 +81,7 @@ async function updatesOnlyWithImage(responds: () => Promise<boolean>): Promise<v
   await shop.until('the new version responds', responds)
 }
 
-test('protect --all replicates an application at the addresses that it had, and covers a new namespace', async () => {
+test('one command mirrors a folder, and protect --all keeps the addresses and covers a new namespace', async () => {
   shop = await Shop.open('protect-all', { nodes: 3, perSite: 3, siteNames: [] })
   const { cluster, office: first } = shop
   const kubectl = (line: string, stdin?: string) => first.kubectl(line.split(' '), { stdin })
@@ -85,11 +92,15 @@ test('protect --all replicates an application at the addresses that it had, and 
   try {
     await cluster.start()
     await kubectl('create --validate=false -f -', application)
+    // A folder as a single server gives it by default.
+    await kubectl('annotate pvc data skein.local/class-chosen-')
     const atNode = `${shop.addressOf(first)}:8080`
     const data = await cluster.eventually('it responds', () => get(atNode))
     await shop.until('health lists it', async () =>
-      /statefulset default\/db stops.*\n.*skein protect --all/.test(await health()),
+      /statefulset default\/db stops.*\n.*skein volumes convert --all/.test(await health()),
     )
+    expect(await first.ask('volumes', 'convert', '--all')).toContain('PVC default/data is ready')
+    expect(await first.ask('volumes', 'convert', '--all')).toContain('no PVC needs a conversion')
 
     await first.ask('pool', 'add', 'lan', '192.168.1.240/30')
     const addresses = () => Promise.all(['service', 'ingress'].map(addressOf))
@@ -106,8 +117,7 @@ test('protect --all replicates an application at the addresses that it had, and 
     await updatesOnlyWithImage(async () => (await get(atNode)) === data)
 
     await kubectl('create namespace later')
-    await kubectl('-n later create --validate=false -f -', manifest(claim('data', small)))
-    expect(await kubectl('-n later get pvc data -o jsonpath={.spec.storageClassName}')).toBe('skein-protected')
+    expect(await kubectl('get namespace later --show-labels')).toContain('skein.local/site=')
     expect(await first.ask('export')).toContain('protectsNamespaces: true')
 
     await kubectl('label namespace default later skein.local/protect=false')
@@ -122,9 +132,34 @@ test('protect --all replicates an application at the addresses that it had, and 
   }
 }, 900_000)
 
+/** Starts a database with a default PVC in a namespace without protection. Returns a check that it has failed over with its data. */
+async function startUnprotected(primary: Server, bystander: Server): Promise<() => Promise<void>> {
+  const kubectl = (line: string, stdin?: string) => bystander.kubectl(['-n', 'later', ...line.split(' ')], { stdin })
+  const matchFields = [{ key: 'metadata.name', operator: 'In', values: [primary.name] }]
+  const nodeAffinity = {
+    preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: { matchFields } }],
+  }
+  const read = () => kubectl('exec db-0 -- grep . /data/index.html')
+  await kubectl(
+    'create --validate=false -f -',
+    manifest(claim('data', small), database({ affinity: { nodeAffinity } })),
+  )
+  const data = await shop.cluster.eventually('the unprotected database has data', read)
+  await kubectl('exec db-0 -- sync /data/index.html /data')
+  const nodeOfPod = () => kubectl('get pod db-0 -o jsonpath={.spec.nodeName}')
+  expect(await nodeOfPod()).toBe(primary.name)
+  return async () => {
+    const hasMoved = async () => (await nodeOfPod()) !== primary.name
+    await shop.until(
+      'the unprotected database has its data on another server',
+      async () => (await hasMoved()) && (await read()) === data,
+    )
+  }
+}
+
 test("a pod's two volumes lose no write when an agent or a mirror process is killed, or the primary's cable is pulled", async () => {
   try {
-    await playMirrorScene(shop, (step) => console.log(new Date().toISOString(), step))
+    await playMirrorScene(shop, (step) => console.log(new Date().toISOString(), step), startUnprotected)
   } catch (error) {
     console.error(await shop.describe())
     throw error

@@ -19,13 +19,15 @@ test('skein protect converts a running application, which is backed up and fails
       { name: 'cache', persistentVolumeClaim: { claimName: 'cache' } },
     ]
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } }
-    const pvc = (name: string, storageClassName?: string) => ({
+    const pvc = (name: string, storageClassName: string) => ({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: { name },
       spec: { ...spec, storageClassName },
     })
-    await shop.create(pvc('data'), pvc('uploads'), pvc('cache'), database)
+    // Folders as release 0.6.0 gave them by default.
+    await shop.create(...['data', 'uploads', 'cache'].map((name) => pvc(name, 'local-path')), database)
+    await shop.kubectl(office, 'annotate', 'pvc', '--all', 'skein.local/class-chosen-')
     const serving = async () => (await shop.pods(office)).find(isServing)!
     const exec = async (script: string) =>
       shop.kubectl(office, 'exec', (await serving()).metadata!.name!, '--', 'sh', '-c', script)

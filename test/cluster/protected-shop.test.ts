@@ -2,7 +2,6 @@ import '../lab/needs-root.ts'
 import { afterAll, expect, test } from 'bun:test'
 import { sessionHeader } from '../../agent/feature/operations/dashboard/model/protocol.ts'
 import { containerProcesses } from '../lab/power.ts'
-import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import { DemoTill } from '../lab/sites/demo-till.ts'
 import { forwardDashboard } from '../lab/sites/forwarded-dashboard.ts'
 import { isServing, Shop } from '../lab/sites/shop.ts'
@@ -11,13 +10,6 @@ import { demoShop, playShopDemo } from '../lab/sites/shop-demo.ts'
 let shop: Shop
 let till: DemoTill
 afterAll(() => shop?.close(), 120_000)
-
-const archive = scriptPod('archive', 'touch /data/file', {
-  mounts: [{ name: 'huge', mountPath: '/data' }],
-  volumes: [claimed('huge')],
-  restartPolicy: 'Never',
-})
-archive.spec!.containers[0]!.image = 'skein.local/postgres:1'
 
 /** The application is installed while the shop has one server. The same containers then get their replica, and fail over. */
 class EarlyTill extends DemoTill {
@@ -31,16 +23,10 @@ class EarlyTill extends DemoTill {
     await shop.until('the site exists', async () => Boolean(await office.kubectl(['get', 'site', 'shop'])))
     await super.startSelling()
     const containers = await this.containers(office)
-    await shop.create(claim('huge', { resources: { requests: { storage: '1Pi' } } }), archive)
-    await shop.until('a PVC that fits in no image works as a folder', async () =>
-      (await shop.kubectl(office, 'get', 'pod', 'archive')).includes('Completed'),
-    )
     expect((await this.volume(office)).copies).toEqual([])
     expect(await warnings()).not.toContain('PVC')
 
     await moveSecondTo('shop')
-    await shop.until('the folder is reported', async () => (await warnings()).includes('retail/huge has no replica'))
-    await shop.kubectl(office, 'delete', 'pod/archive', 'pvc/huge')
     await shop.untilPaired('cluster')
     await this.untilMirrorCurrent()
     expect(await this.containers(office)).toEqual(expect.arrayContaining(containers))

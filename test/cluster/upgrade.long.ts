@@ -6,7 +6,7 @@ import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { NumberedWriter } from '../lab/numbered-writer.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
 import { runningSince } from '../lab/runtime-view.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until, untilEqual } from '../lab/until.ts'
 import { deployWebDaemon } from '../lab/web-daemon.ts'
@@ -16,7 +16,7 @@ const today = resolve(import.meta.dir, '../../dist/skein')
 
 /** Writes into its volume, whole and by subPath. */
 const keeper = manifest(
-  claim('data'),
+  folderClaim('data'),
   scriptPod('keeper', 'echo kept > /all/file && echo kept > /part/file && sleep 86400', {
     terminationGracePeriodSeconds: 0,
     volumes: [claimed('data')],

@@ -6,7 +6,7 @@ import type { Browser } from 'playwright-core'
 import { openBrowser } from '../lab/browser.ts'
 import { Lab } from '../lab/lab.ts'
 import { releaseExecutable } from '../lab/other-release.ts'
-import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
+import { claim, claimed, folderClaim, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { serveAcme } from '../outside/acme-server.ts'
@@ -133,7 +133,7 @@ test('snapshots are scheduled, taken and verified', async () => {
 })
 
 test("another node's volume is backed up, and restored into a new PVC", async () => {
-  await apply(s1, claim('stock'))
+  await apply(s1, folderClaim('stock'))
   await mount('stock', 's2')
   await visit.go('backup')
   await visit.click('Back up', row('default/stock'))
@@ -165,7 +165,7 @@ test("the manual's role lets a user back up, but not restore", async () => {
 })
 
 test('a deleted volume is undeleted, and purged only after its name is typed', async () => {
-  await apply(s1, claim('notes'))
+  await apply(s1, folderClaim('notes'))
   await mount('notes', 's1')
   await kubectl('delete pod/notes pvc/notes')
   await visit.go('volumes')

@@ -12,7 +12,12 @@ import { until } from './until.ts'
 export const markers = ['secret-4711', 'volume-4711', 'logged-4711']
 
 /** A pod that writes the markers. Its volume also records each start and each graceful stop. */
-export function markerManifest(name: string, node: string, storageClassName?: string, password = markers[0]): string {
+export function markerManifest(
+  name: string,
+  node: string,
+  storageClassName = 'local-path',
+  password = markers[0],
+): string {
   const script = `trap 'echo stop >>/v/f; exit' TERM; echo volume-$((4710+1)) >>/v/f; sync /v/f; echo logged-$((4710+1)); sleep 9999 & wait`
   const pod = scriptPod(name, script, {
     mounts: [{ name, mountPath: '/v' }],

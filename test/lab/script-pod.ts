@@ -25,6 +25,9 @@ export function claim(name: string, more: PersistentVolumeClaim['spec'] = {}): P
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec }
 }
 
+/** A PVC that gets a folder, however many servers the cluster has. */
+export const folderClaim = (name: string): PersistentVolumeClaim => claim(name, { storageClassName: 'local-path' })
+
 /** The volume of a claim, as a pod names it. */
 export const claimed = (name: string) => ({ name, persistentVolumeClaim: { claimName: name } })
 

@@ -11,7 +11,7 @@ import { shimLibrary } from '../../mesh/hypercore-store/test/shim.ts'
 import { cgroupDirectory } from '../lab/cgroups.ts'
 import { ClusterOfThree } from '../lab/cluster-of-three.ts'
 import { output } from '../lab/command.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { SmallDisk } from '../lab/small-disk.ts'
 import { untilEqual } from '../lab/until.ts'
@@ -110,7 +110,7 @@ function workload(): string {
     spec: { selector, ports: [{ port: 80 }] },
   }
   const missing = { group: 'missing.example', version: 'v1', service: { namespace: 'default', name: 'missing' } }
-  return manifest(claim('data'), pod, service, {
+  return manifest(folderClaim('data'), pod, service, {
     apiVersion: 'apiregistration.k8s.io/v1',
     kind: 'APIService',
     metadata: { name: 'v1.missing.example' },

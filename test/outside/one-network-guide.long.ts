@@ -35,7 +35,7 @@ async function startClients(): Promise<void> {
 
 async function untilSettled(): Promise<void> {
   await untilPrints(world, 'kubectl get deployment chat', / 3\/3 +3 /)
-  await untilPrints(world, 'skein site check', /Standby: ready/)
+  await untilPrints(world, 'skein volumes list', /data-db-0 .*current/)
   await untilHealth(world, 'there is no incident', ({ incidents, unknown }) => incidents.length + unknown.length === 0)
 }
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout } from 'bun:test'
 import { renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { output } from '../lab/command.ts'
-import { claim } from '../lab/script-pod.ts'
+import { folderClaim } from '../lab/script-pod.ts'
 import { storageClass, volumesOf } from '../storage/copied-volumes.ts'
 import {
   addServer,
@@ -54,7 +54,7 @@ procedure('kubectl sets the destination, and the database is backed up', async (
   const till = await addServer('till')
   await till.start(['--join', await admin.token('--edge')])
   await till.ready()
-  await apply(claim('db'), database('db'))
+  await apply(folderClaim('db'), database('db'))
   await eventually('PostgreSQL runs', () => inPod('pg_isready'))
   await inPod(`pgbench -iq 2>/dev/null; psql -qc 'create table orders(id serial primary key, name text)'`)
   await sell()

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Outcome } from '../../agent/feature/data/backup/volume/model/rpc.ts'
 import { output } from '../lab/command.ts'
 import { Lab } from '../lab/lab.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../lab/script-pod.ts'
 import type { Server } from '../lab/server.ts'
 import { until } from '../lab/until.ts'
 import { OutsideHost } from './outside-host.ts'
@@ -56,7 +56,7 @@ function workload(name: string, script: string, node: string): object[] {
     nodeSelector: { [`with-${node}`]: 'yes' },
   })
   const metadata = { name, annotations: { 'skein.local/backup-freeze': '1m' } }
-  return [claim(name), { apiVersion: 'v1', kind: 'Pod', metadata, spec }]
+  return [folderClaim(name), { apiVersion: 'v1', kind: 'Pod', metadata, spec }]
 }
 
 const create = (server: Server, ...objects: object[]) =>

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'bun:test'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Lab } from '../lab/lab.ts'
-import { claim, claimed, manifest, scriptPod } from '../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../lab/script-pod.ts'
 import { until, untilEqual } from '../lab/until.ts'
 import { append } from './appending-pod.ts'
 import { create, sizedClaim } from './copied-volumes.ts'
@@ -42,7 +42,7 @@ test('a volume whose server is lost during a conversion is restored by following
   const volumes = (...args: string[]) =>
     kept.skein(['volumes', ...args, '--data-dir', kept.dataDirectory]).then(({ stdout, stderr }) => stdout + stderr)
   await kept.kubectl(['cordon', 's1'])
-  await kept.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(claim('data'), set) })
+  await kept.kubectl(['create', '--validate=false', '-f', '-'], { stdin: manifest(folderClaim('data'), set) })
   await untilEqual('the pod runs', logs, 'empty\n')
   await kept.kubectl(['uncordon', 's1'])
   await kept.ask('backup', 'take')

@@ -90,7 +90,9 @@ test('snapshots, clones and diverged versions become new PVCs on any node', asyn
     { kind: 'PersistentVolumeClaim', name: 'data' },
     { apiGroup: snapshotGroup, kind: 'VolumeSnapshot', name: 'first' },
   ])
-    expect(await create(s1, claim('empty', { dataSource })).catch(String)).toContain('cannot copy a data source')
+    expect(await create(s1, claim('empty', { dataSource, storageClassName: 'local-path' })).catch(String)).toContain(
+      'cannot copy a data source',
+    )
   await write('second')
   await create(
     s1,

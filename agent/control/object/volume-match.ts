@@ -1,9 +1,9 @@
-import { classDefaultedAnnotation } from '../../../api/object/site.ts'
+import { classChosenAnnotation, classDefaultedAnnotation } from '../../../api/object/site.ts'
 import { protectedClassName } from '../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../api/schema/generated/types/storage-v1.ts'
 import { compareQuantities } from '../../../api/schema/quantity.ts'
-import { isDeleting, nameOf, namespaceOf, uidOf } from './meta.ts'
+import { controllerOf, isDeleting, nameOf, namespaceOf, uidOf } from './meta.ts'
 import { matchesNodeSelector } from './node-selector.ts'
 import { labelPredicate } from './selector.ts'
 
@@ -16,7 +16,7 @@ export const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner'
 export const oldProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provisioner'
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by'
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
-const defaultClassAnnotation = 'storageclass.kubernetes.io/is-default-class'
+export const defaultClassAnnotation = 'storageclass.kubernetes.io/is-default-class'
 export const localPathProvisioner = 'skein/local-path'
 export const noProvisioner = 'kubernetes.io/no-provisioner'
 
@@ -42,16 +42,6 @@ export function isProtectedByDefault(claim: PersistentVolumeClaim): boolean {
   return classOf(claim) === protectedClassName && claim.metadata?.annotations?.[classDefaultedAnnotation] === 'true'
 }
 
-/** A folder cannot be filled from a data source. */
-export function mayBecomeFolder(claim: PersistentVolumeClaim): boolean {
-  return isProtectedByDefault(claim) && !claim.spec?.dataSource && !claim.spec?.dataSourceRef
-}
-
-/** Whether the scheduler has given the PVC to the local-path provisioner, instead of the provisioner of its class. */
-export function becomesFolder(claim: PersistentVolumeClaim): boolean {
-  return mayBecomeFolder(claim) && claim.metadata?.annotations?.[provisionerAnnotation] === localPathProvisioner
-}
-
 /** Whether the PV's claimRef refers to this PVC. */
 export function isReservedForClaim(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const ref = volume.spec?.claimRef
@@ -71,6 +61,13 @@ export function isBoundTo(volume: PersistentVolume, claim: PersistentVolumeClaim
 /** Whether the PV is a local-path directory: its size is not enforced, and its data is lost with its node. */
 export function isLocalPath({ metadata }: PersistentVolume): boolean {
   return metadata?.annotations?.[provisionedByAnnotation] === localPathProvisioner
+}
+
+/** Whether a lasting PVC has a folder that it is not known to have asked for. Release 0.6.0 also made folders in the class skein-protected. */
+export function isFolderByDefault(claim: PersistentVolumeClaim, bound: PersistentVolume | undefined): boolean {
+  if (!bound || !isLocalPath(bound) || isDeleting(claim) || controllerOf(claim)?.kind === 'Pod') return false
+  const isChosen = claim.metadata?.annotations?.[classChosenAnnotation]
+  return classOf(claim) === protectedClassName || (classOf(claim) === 'local-path' && !isChosen)
 }
 
 export function isOnNode(volume: PersistentVolume, node: Node): boolean {

@@ -4,23 +4,12 @@ import type { PersistentVolumeClaim, Pod } from '../../../api/schema/generated/t
 import type { ControlContext } from '../controller-runtime/context.ts'
 import { keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../object/meta.ts'
 import { modeOfClass } from '../object/replicated-volume.ts'
-import {
-  boundByControllerAnnotation,
-  classOf,
-  isOnNode,
-  localPathProvisioner,
-  oldProvisionerAnnotation,
-  provisionerAnnotation,
-  selectedNodeAnnotation,
-} from '../object/volume-match.ts'
-import { foldersOn } from './filter/replicated-volume.ts'
+import { boundByControllerAnnotation, classOf, isOnNode, selectedNodeAnnotation } from '../object/volume-match.ts'
 import type { VolumeChoice } from './filter/volume.ts'
 import { storageView } from './storage-view.ts'
 
 /** How long a pod waits for its volumes. Source: pkg/scheduler/apis/config, BindTimeoutSeconds. */
 const timeoutMs = 600_000
-
-const asFolder = { [provisionerAnnotation]: localPathProvisioner, [oldProvisionerAnnotation]: localPathProvisioner }
 
 /**
  * Reserves the chosen PVs, requests provisioning of the others on the node, and waits until all PVCs are bound.
@@ -28,7 +17,7 @@ const asFolder = { [provisionerAnnotation]: localPathProvisioner, [oldProvisione
  * Source: k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding/binder.go, BindPodVolumes.
  */
 export async function bindVolumes(
-  { client, informers, events }: ControlContext,
+  { client, informers }: ControlContext,
   pod: Pod,
   choice: VolumeChoice,
   nodeName: string,
@@ -36,28 +25,11 @@ export async function bindVolumes(
 ): Promise<boolean> {
   /** The revision by which each provisioner was asked. */
   const asked = new Map<PersistentVolumeClaim, number>()
-  const chosen = informers.of(nodes).get(nodeName)
-  const folders = chosen && foldersOn([...choice.keys()], chosen, storageView(informers))
   for (const [claim, volume] of choice) {
     if (volume === null) {
-      const reason = folders?.get(claim)
-      const annotations = {
-        ...claim.metadata?.annotations,
-        ...(reason && asFolder),
-        [selectedNodeAnnotation]: nodeName,
-      }
+      const annotations = { ...claim.metadata?.annotations, [selectedNodeAnnotation]: nodeName }
       const { metadata } = await client.resource(persistentvolumeclaims).update(withMetadata(claim, { annotations }))
       asked.set(claim, Number(metadata!.resourceVersion))
-      if (reason) {
-        const message = `The volume is a folder without a replica, because ${reason}. When that has changed, run skein protect ${namespaceOf(claim)}`
-        events.record({
-          object: claim,
-          type: 'Warning',
-          reason: 'NotProtected',
-          message,
-          component: 'default-scheduler',
-        })
-      }
       continue
     }
     if (volume.spec?.claimRef?.uid === uidOf(claim)) continue

@@ -1,4 +1,4 @@
-import { claim, claimed, manifest, scriptPod } from '../../lab/script-pod.ts'
+import { claimed, folderClaim, manifest, scriptPod } from '../../lab/script-pod.ts'
 import { type Step, skipped } from '../contracts.ts'
 import { image } from '../world/services.ts'
 
@@ -12,7 +12,7 @@ export const step: Step = {
       terminationGracePeriodSeconds: 0,
     })
     pod.spec!.containers[0]!.image = image
-    const file = outside.write(`${name}.json`, manifest(claim(name), pod))
+    const file = outside.write(`${name}.json`, manifest(folderClaim(name), pod))
     await admin.run(`kubectl create -f ${file}`)
     try {
       if (!(await admin.succeeds(`kubectl wait pod/${name} --for=condition=Ready --timeout=60s`))) return skipped

@@ -67,8 +67,15 @@ async function restartAgents(
   assert.equal((await untilMirrored(shop, bystander)).history, history)
 }
 
-/** Needs three started servers on one network that protect new namespaces. Leaves the cable of one server pulled. */
-export async function playMirrorScene(shop: Shop, report: (step: string) => void): Promise<void> {
+/**
+ * Needs three started servers on one network that protect new namespaces. Leaves the cable of one server pulled.
+ * @param beforeCut returns a further check of the failover
+ */
+export async function playMirrorScene(
+  shop: Shop,
+  report: (step: string) => void,
+  beforeCut: (primary: Server, bystander: Server) => Promise<() => Promise<void>>,
+): Promise<void> {
   const { cluster, office } = shop
   for (const server of cluster.servers) await server.writeKubeconfig()
   await office.kubectl(['create', 'namespace', 'retail'])
@@ -98,6 +105,7 @@ export async function playMirrorScene(shop: Shop, report: (step: string) => void
     assert.deepEqual(await client.missing(client.acknowledgedSince(0)), [])
   }
 
+  const afterCut = await beforeCut(cast.primary, bystander)
   report("the primary's cable is pulled")
   await using local = new WriterClient(cast.primary.host, `${cast.podAddress}:${writerPort}`)
   await local.untilWritten(1)
@@ -107,4 +115,5 @@ export async function playMirrorScene(shop: Shop, report: (step: string) => void
   report('the pod has failed over')
   assert.deepEqual(local.acknowledgedSince(cutMs), [], 'the cut-off primary acknowledged writes')
   assert.deepEqual(await client.missing([client, local].flatMap((one) => one.acknowledgedSince(0))), [])
+  await afterCut()
 }

@@ -9,7 +9,6 @@ import type { StorageClass } from '../../../../api/schema/generated/types/storag
 import { compareQuantities } from '../../../../api/schema/quantity.ts'
 import { nameOf, namespaceOf, uidOf, withMetadata } from '../../object/meta.ts'
 import {
-  becomesFolder,
   bindCompletedAnnotation,
   boundByControllerAnnotation,
   capacityOf,
@@ -19,7 +18,6 @@ import {
   isBoundTo,
   isLocalPath,
   isReservedForClaim,
-  localPathProvisioner,
   mismatch,
   noProvisioner,
   oldProvisionerAnnotation,
@@ -92,7 +90,7 @@ function planUnbound(claim: PersistentVolumeClaim, view: VolumeView): BindingPla
 
 /** Asks the class's provisioner, by annotation; it makes a volume that is meant for the claim. */
 function provision(claim: PersistentVolumeClaim, storageClass: StorageClass | undefined): BindingPlan {
-  const provisioner = becomesFolder(claim) ? localPathProvisioner : storageClass?.provisioner
+  const provisioner = storageClass?.provisioner
   if (classOf(claim) !== '' && !storageClass) {
     const message = `storageclass.storage.k8s.io "${classOf(claim)}" not found`
     return { ...pending(claim), event: { type: 'Warning', reason: 'ProvisioningFailed', message } }

@@ -1,26 +1,26 @@
-import { isWorkerDisabled, lackOf, lackText } from '../../../../api/object/capabilities.ts'
+import { isWorkerDisabled, lackOf, staysOn } from '../../../../api/object/capabilities.ts'
 import { siteOf } from '../../../../api/object/site.ts'
 import {
   holdersOf,
-  imageBytesFor,
+  type ImageNeeds,
   type ReplicatedVolume,
-  type VolumeSpec,
+  roomBytesFor,
+  supportsImage,
   volumeSupportAnnotation,
 } from '../../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolumeClaim } from '../../../../api/schema/generated/types/core-v1.ts'
 import { quantityValue } from '../../../../api/schema/quantity.ts'
-import { isEligibleNode } from '../../object/eligible-node.ts'
 import { nameOf, uidOf } from '../../object/meta.ts'
-import { modeOfClass, volumeHandleOf, volumeSupportOf } from '../../object/replicated-volume.ts'
 import {
-  becomesFolder,
-  classOf,
-  mayBecomeFolder,
-  requestedSize,
-  selectedNodeAnnotation,
-} from '../../object/volume-match.ts'
+  arePartners,
+  imageNeedsOf,
+  modeOfClass,
+  volumeHandleOf,
+  volumeSupportOf,
+} from '../../object/replicated-volume.ts'
+import { classOf, isProtectedByDefault, requestedSize } from '../../object/volume-match.ts'
 import type { StorageView } from '../framework/snapshot.ts'
-import type { PodInfo } from '../model/node-info.ts'
+import type { NodeInfo, PodInfo } from '../model/node-info.ts'
 import { type Filter, type PodRejection, type Rejection, temporary, unresolvable } from './filter.ts'
 import { chooseVolumes, claimsOf } from './volume.ts'
 
@@ -82,28 +82,25 @@ export const volumeShare: Filter = {
   },
 }
 
-interface NewImage extends Pick<VolumeSpec, 'mode' | 'sizeBytes'> {
+interface NewImage extends ImageNeeds {
   claim: PersistentVolumeClaim
-  isOptional: boolean
 }
 
 /** The images that a node would have to create for these unbound PVCs. */
-function newImages(waiting: readonly PersistentVolumeClaim[], node: Node, storage: StorageView): NewImage[] {
+export function newImages(waiting: readonly PersistentVolumeClaim[], node: Node, storage: StorageView): NewImage[] {
   const existing = chooseVolumes(waiting, node, storage)
   return waiting.flatMap((claim) => {
     const mode = modeOfClass(storage.storageClass(classOf(claim)))
     const begun = storage.replicated?.(`pvc-${uidOf(claim)}`)
-    if (!mode || becomesFolder(claim) || existing?.get(claim) || begun?.status.primary === nameOf(node)) return []
-    // While a node is selected, the provisioner may be creating the Volume.
-    const isOptional = mayBecomeFolder(claim) && !begun && !claim.metadata?.annotations?.[selectedNodeAnnotation]
-    return { claim, mode, sizeBytes: quantityValue(requestedSize(claim)), isOptional }
+    if (!mode || existing?.get(claim) || begun?.status.primary === nameOf(node)) return []
+    return { claim, mode, sizeBytes: quantityValue(requestedSize(claim)), ...imageNeedsOf(claim) }
   })
 }
 
-/**
- * New `copied` and `mirrored` volumes need a node that supports them and has room for all of them. A PVC that is protected only
- * by default accepts any other node too, and becomes a folder there, unless a passing state of a server is the reason.
- */
+/** Ends the reasons that need a person. The provisioner repeats a message that has it on the PVC. */
+export const folderAdvice = 'create the PVC with the class local-path'
+
+/** New `copied` and `mirrored` volumes need a node that supports them and has room for all of them. */
 export const volumeRoom: Filter = {
   name: 'VolumeRoom',
   prepare(info, { storage, nodes }) {
@@ -111,62 +108,50 @@ export const volumeRoom: Filter = {
     if ('reason' in claims) return undefined
     const { waiting } = claims
     if (!waiting.some((claim) => modeOfClass(storage.storageClass(classOf(claim))))) return undefined
-    const allowsFolders =
-      waiting.some(mayBecomeFolder) &&
-      !nodes.some(({ node }) => isEligibleNode(info.pod, node) && mayHoldLater(node, newImages(waiting, node, storage)))
-    return ({ node }) =>
-      roomRejection(
-        node,
-        newImages(waiting, node, storage).filter(({ isOptional }) => !(isOptional && allowsFolders)),
-      )
+    return ({ node }) => {
+      const images = newImages(waiting, node, storage)
+      const defaulted = images.filter(({ claim }) => isProtectedByDefault(claim))
+      return roomRejection(node, images) ?? mirrorRejection(node, defaulted, nodes)
+    }
   },
 }
 
-/** Whether the server has yet to report its support, or could hold the images but is down, cordoned or under pressure. */
-function mayHoldLater(node: Node, images: readonly NewImage[]): boolean {
+/**
+ * A default PVC waits if no other server of the site could hold its mirror. It does not wait for a server that is down, because a
+ * folder would not either. No node offers mirrors before the upgrade from release 0.6.0 is confirmed.
+ */
+function mirrorRejection(node: Node, images: readonly ImageNeeds[], nodes: readonly NodeInfo[]): Rejection | undefined {
+  if (images.length === 0 || !volumeSupportOf(node).modes.includes('mirrored')) return undefined
+  const rejections: Rejection[] = []
+  for (const { node: other } of nodes) {
+    if (!arePartners(node, other)) continue
+    const rejection = staysOn(other) && !lackOf(other, 'volume-holder') && roomRejection(other, images)
+    if (!rejection) return undefined
+    rejections.push(rejection)
+  }
+  if (rejections.length === 0) return undefined
+  const remedy = `check the free disk space and skein check on the site's other servers or ${folderAdvice}`
+  return (
+    rejections.find(({ isTemporary }) => isTemporary) ??
+    unresolvable(`node(s) had no second server for the volume's mirror (${remedy})`)
+  )
+}
+
+export function roomRejection(node: Node, images: readonly ImageNeeds[]): Rejection | undefined {
+  const support = volumeSupportOf(node)
+  if (!images.every((image) => supportsImage(support, image))) return supportRejection(node)
+  const neededBytes = images.reduce((sum, image) => sum + roomBytesFor(image), 0)
+  if (neededBytes <= support.freeBytes) return undefined
+  const remedy = `free disk space or see skein volumes purge or ${folderAdvice}`
+  const size = `${Math.ceil(neededBytes / 2 ** 20)}Mi`
+  return unresolvable(`node(s) did not have enough free storage for ${size} (${remedy})`)
+}
+
+function supportRejection(node: Node): Rejection {
   const lack = lackOf(node, 'volume-holder')
-  if (lack === 'role' || isWorkerDisabled(node)) return false
-  if (lack || !node.metadata?.annotations?.[volumeSupportAnnotation]) return true
-  const { unschedulable, taints = [] } = node.spec ?? {}
-  const isUnavailable = unschedulable || taints.some(({ key }) => key.startsWith('node.kubernetes.io/'))
-  return isUnavailable && !roomRejection(node, images)
-}
-
-/** The PVCs that become folders on this node, each with the reason. One folder ties the pod to the node, so it is all or none. */
-export function foldersOn(
-  waiting: readonly PersistentVolumeClaim[],
-  node: Node,
-  storage: StorageView,
-): Map<PersistentVolumeClaim, string> {
-  const images = newImages(waiting, node, storage)
-  if (!roomRejection(node, images)) return new Map()
-  const { modes, freeBytes } = volumeSupportOf(node)
-  const reason =
-    modes.length > 0
-      ? `the pod's volumes need ${bytesFor(images) / 2 ** 20}Mi, and ${nameOf(node)} has room for ${Math.floor(freeBytes / 2 ** 20)}Mi`
-      : (lackText(node, 'volume-holder') ??
-        `${nameOf(node)} does not support replicated volumes (see skein check there)`)
-  return new Map(images.filter(({ isOptional }) => isOptional).map(({ claim }) => [claim, reason]))
-}
-
-const bytesFor = (images: readonly Pick<VolumeSpec, 'sizeBytes'>[]): number =>
-  images.reduce((sum, image) => sum + imageBytesFor(image), 0)
-
-export function roomRejection(
-  node: Node,
-  images: readonly Pick<VolumeSpec, 'mode' | 'sizeBytes'>[],
-): Rejection | undefined {
-  const { modes, freeBytes } = volumeSupportOf(node)
-  const unsupported = images.find(({ mode }) => !modes.includes(mode))
-  if (unsupported) return supportRejection(node, unsupported.mode)
-  return bytesFor(images) > freeBytes ? unresolvable('node(s) did not have enough free storage') : undefined
-}
-
-function supportRejection(node: Node, mode: VolumeSpec['mode']): Rejection {
-  const lack = lackOf(node, 'volume-holder')
-  if (lack === 'role') return unresolvable(`node(s) were edge nodes, which hold no ${mode} volumes`)
-  if (lack) return unresolvable('node(s) did not run the feature volume-holder (see skein status)')
+  if (lack === 'role') return unresolvable(`node(s) were edge nodes and hold no replicated volumes (${folderAdvice})`)
+  if (lack) return unresolvable(`node(s) did not run the feature volume-holder (see skein status or ${folderAdvice})`)
   if (!node.metadata?.annotations?.[volumeSupportAnnotation] && !isWorkerDisabled(node))
-    return temporary(`node(s) were still preparing for ${mode} volumes`)
-  return unresolvable(`node(s) did not support ${mode} volumes (see skein check)`)
+    return temporary('node(s) were still preparing for replicated volumes')
+  return unresolvable(`node(s) did not support the replicated volume (see skein check or ${folderAdvice})`)
 }

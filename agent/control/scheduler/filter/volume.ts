@@ -6,7 +6,6 @@ import { isDeleting, nameOf, namespaceOf } from '../../object/meta.ts'
 import { claimNameOf, claimNamesOf, ephemeralOwnerError } from '../../object/pod-pvcs.ts'
 import { labelPredicate } from '../../object/selector.ts'
 import {
-  becomesFolder,
   classOf,
   findVolume,
   isInAllowedTopology,
@@ -112,7 +111,7 @@ function canProvision(claim: PersistentVolumeClaim, storageClass: StorageClass |
   if (!storageClass?.provisioner || storageClass.provisioner === noProvisioner) return false
   // A driver that is at work for one node takes that back itself. A node that is gone cannot, for its own folders.
   const selected = claim.metadata?.annotations?.[selectedNodeAnnotation] ?? nameOf(node)
-  if (selected !== nameOf(node) && !provisionsFolders(storageClass.provisioner) && !becomesFolder(claim)) return false
+  if (selected !== nameOf(node) && !provisionsFolders(storageClass.provisioner)) return false
   return isInAllowedTopology(storageClass, node)
 }
 

@@ -1,7 +1,7 @@
 /** What `skein protect --all` does on the node. The command then protects each namespace as `skein protect` does. */
 import type { Client } from '../../../../api/client/client.ts'
 import { isEdgeNode } from '../../../../api/object/edge-node.ts'
-import { boundSiteOf, declinesProtection, siteLabel, siteOf } from '../../../../api/object/site.ts'
+import { boundSiteOf, declinesProtection, isComposeProject, siteLabel, siteOf } from '../../../../api/object/site.ts'
 import { sites } from '../../../../api/object/site-kind.ts'
 import { namespaces } from '../../../../api/schema/generated/resources.ts'
 import type { Node } from '../../../../api/schema/generated/types/core-v1.ts'
@@ -12,7 +12,7 @@ import { namespacesBoundTo } from './bindings.ts'
 import { serverCount } from './check/readiness.ts'
 import { composeRemedy } from './check/risks.ts'
 import type { AllProtection, protectAllCall } from './protect/rpc.ts'
-import { isComposeProject, isSystemNamespace } from './site-admission/binding-rules.ts'
+import { isSystemNamespace } from './site-admission/binding-rules.ts'
 
 const merge = { type: 'merge' } as const
 

@@ -85,7 +85,7 @@ export function recreatedClaimGuard(sources: HistorySources): AdmissionPlugin {
     const { volume, revision, folderNode } = former
     // With this mark, a PVC without its PV would be Lost.
     delete claim.metadata.annotations?.[bindCompletedAnnotation]
-    // The default class would be local-path even in a protected namespace, because the PVC names a volume.
+    // The default class would be local-path even where PVCs are mirrored, because the PVC names a volume.
     const storageClassName = claim.spec?.storageClassName ?? former.storageClassName
     claim.spec = { ...claim.spec, volumeName: volume, storageClassName }
     claim.metadata.annotations = {

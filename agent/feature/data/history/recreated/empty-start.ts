@@ -120,5 +120,7 @@ export async function unmarkConverted(
   const [wasReplicated] = await sources.store.past.before(sources.store.revision + 1, 1, [{ from: key, to: key }])
   if (!wasReplicated) return
   delete metadata.annotations![classChosenAnnotation]
-  context.warn(`the earlier PVC ${metadata.name} was replicated, and this one is not: run skein protect ${namespace}`)
+  context.warn(
+    `the earlier PVC ${metadata.name} was replicated, and this one is not: run skein volumes convert ${namespace}/${metadata.name}`,
+  )
 }

@@ -47,6 +47,7 @@ const spec = object(
   },
   {
     filesystem: oneOf('ext4'),
+    contentBytes: integer(0, 'How much data the first content has.'),
     source: object('The first content.', { kind: name }),
     origin: object('What an undelete restores.', {}),
     prefersMirror: flag('A mirror takes the place of the first copy as soon as the servers allow it.'),

@@ -1,8 +1,8 @@
 import {
   holdersOf,
-  imageBytesFor,
   type ReplicatedVolume,
   replicatedVolumes,
+  roomBytesFor,
 } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
@@ -21,7 +21,7 @@ export async function expand(view: VolumeView, volume: ReplicatedVolume, writer:
   const sizeBytes = quantityValue(requestedSize(claim))
   if (sizeBytes > spec.sizeBytes) {
     const nodes = view.nodes()
-    const moreBytes = imageBytesFor({ ...spec, sizeBytes }) - imageBytesFor(spec)
+    const moreBytes = spec.filesystem ? 0 : roomBytesFor({ sizeBytes }) - roomBytesFor(spec)
     const short = holdersOf(status).filter((name) => (nodes.get(name)?.freeBytes ?? moreBytes) < moreBytes)
     if (short.length === 0) {
       await writer.update(replicatedVolumes, { ...volume, spec: { ...spec, sizeBytes } })

@@ -21,14 +21,16 @@ import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import { classOf } from '../../../../control/object/volume-match.ts'
 import type { HolderReports } from '../holder/report.ts'
 import { builtInClasses } from './classes.ts'
+import { defaultClassMover } from './default-class.ts'
 import { volumeCrds } from './settings.ts'
 
 /** On a StorageClass: prepares the cluster as a first PVC of the class would. For commands that create a Volume themselves. */
 export const inUseAnnotation = 'skein.local/in-use'
 
-export function volumeControllers(holderReports: HolderReports, isUpgraded?: () => boolean): ControllerFactory[] {
+export function volumeControllers(holderReports: HolderReports, isUpgraded = (): boolean => true): ControllerFactory[] {
   return [
     (context) => new Controller(context, installer(context)),
+    (context) => new Controller(context, defaultClassMover(context, isUpgraded)),
     whenServed([replicatedVolumes], async (context) =>
       (await import('./controllers.ts')).createControllers(context, holderReports, isUpgraded),
     ),

@@ -47,11 +47,13 @@ export function volumeFor(
 }
 
 /** A clone has the blocks of its source. Until an upgrade is confirmed, nodes of release 0.6.0 may have to hold the volume. */
-export function filesystemFor(
+export function chooseFilesystem(
+  spec: VolumeSpec,
   source: Pick<VolumeSpec, 'filesystem'> | undefined,
   isUpgraded: boolean,
-): VolumeSpec['filesystem'] {
-  return source ? source.filesystem : isUpgraded ? 'ext4' : undefined
+): void {
+  // The API refuses a field that is undefined.
+  if (source ? !source.filesystem : !isUpgraded) delete spec.filesystem
 }
 
 export function persistentVolumeFor(

@@ -1,5 +1,11 @@
 /** Keeps a volume's copies placed, and moves its primary to where its pods need it. */
-import { holdersOf, modeOf, type ReplicatedVolume, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import {
+  holdersOf,
+  modeOf,
+  type ReplicatedVolume,
+  roomBytesFor,
+  type VolumeState,
+} from '../../../../../api/object/volume-kind.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
 import { isDeleting, nameOf, uidOf } from '../../../../control/object/meta.ts'
@@ -9,7 +15,7 @@ import { place, replaceAfterMs } from '../decision/placement.ts'
 import { isLeftBehind } from './failover.ts'
 import { type VolumeView, writeState } from './volume-view.ts'
 
-/** Room that is reserved for other new volumes becomes free without an event for this one. */
+/** Room that is reserved for other volumes becomes free, and a volume's data shrinks, without an event for this one. */
 const roomCheckMs = 30_000
 
 export async function reconcilePlacement(
@@ -37,11 +43,19 @@ export async function reconcilePlacement(
   const { branch } = view.context
   // A branch does not know since when an unreachable node has been away.
   for (const node of branch ? nodes.values() : []) if (node.health === 'away') node.forMs = 0
-  const placed = place(status, spec, nodes, {
+  const options = {
     together: holdersToFollow(view, volume),
     staysCopy: staysCopyWithOthers(view, volume, nodes),
     peer: demand.isUsed ? undefined : demand.wanted,
-  })
+  }
+  // Usage is not stored, so the primary is asked only if an empty volume would get a new holder.
+  const assumed = place(status, { ...spec, contentBytes: status.provisioning ? spec.contentBytes : 0 }, nodes, options)
+  const isGrowing = !status.provisioning && holdersOf(assumed).some((name) => !holdersOf(status).includes(name))
+  const measured = { ...spec, ...(isGrowing && (await view.contentOf(volume))) }
+  const placed = isGrowing ? place(status, measured, nodes, options) : assumed
+  if (isGrowing && placed.mirror?.peer !== status.mirror?.peer)
+    view.arrivals.set(nameOf(volume), roomBytesFor(measured))
+  else if (status.mirror?.state !== 'outdated') view.arrivals.delete(nameOf(volume))
   const others = holdersOf(placed).slice(1)
   // Copies may be in other sites, so a branch only adds or replaces a mirror.
   if (branch ? placed.mirror && placed.mirror.peer !== status.mirror?.peer : !isEquivalent(placed, status)) {
@@ -57,7 +71,8 @@ export async function reconcilePlacement(
   }
   const away = others.flatMap((name) => nodes.get(name) ?? []).filter(({ health }) => health !== 'ready')
   const waits = away.map((node) => replaceAfterMs(node) - node.forMs).filter((ms) => ms > 0)
-  if (view.volumes.list().some((other) => other.status.provisioning && !other.status.trashedAt)) waits.push(roomCheckMs)
+  const isReserved = view.volumes.list().some((other) => other.status.provisioning && !other.status.trashedAt)
+  if (isGrowing || isReserved) waits.push(roomCheckMs)
   return waits.length > 0 ? Math.min(...waits) : undefined
 }
 

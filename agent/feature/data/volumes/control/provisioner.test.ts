@@ -1,9 +1,8 @@
 import { afterEach, expect, test } from 'bun:test'
-import { siteLabel } from '../../../../../api/object/site.ts'
 import { replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import {
   customresourcedefinitions,
-  namespaces,
+  nodes,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../../../../api/schema/generated/resources.ts'
@@ -13,8 +12,9 @@ import { gibibyte, VolumeScene } from './test/scene.ts'
 let scene: VolumeScene
 afterEach(() => scene.stop())
 
-test('the first PVC installs the CRD, and gets a volume that can grow', async () => {
+test('the first PVC installs the CRD, and gets a btrfs volume that can grow', async () => {
   scene = await VolumeScene.start()
+  scene.isUpgraded = false
   expect((await scene.of(customresourcedefinitions).list()).items).toEqual([])
   await scene.run('copied')
   expect(await scene.podNode()).toBe('node-0')
@@ -45,7 +45,7 @@ test('the first PVC installs the CRD, and gets a volume that can grow', async ()
 
 test('a pod goes where all its new volumes fit, and begins again if that node dies first', async () => {
   scene = await VolumeScene.start()
-  await scene.setRoom('node-0', 2)
+  await scene.setRoom('node-0', 0.1)
   scene.isStalled = true
   await scene.run('copied', ['data', 'log'])
   expect((await scene.volume()).status.primary).toBe('node-1')
@@ -55,19 +55,48 @@ test('a pod goes where all its new volumes fit, and begins again if that node di
   expect(await scene.podNode()).toBe('node-2')
 })
 
+test('a new standby and a clone need room for the data, and the size reserves nothing', async () => {
+  scene = await VolumeScene.start(['a', 'a', 'a'])
+  for (const node of ['node-1', 'node-2']) await scene.setRoom(node, 0.5)
+  await scene.run('mirrored')
+  const { status } = await scene.volume()
+  const [peer, spare] = status.mirror?.peer === 'node-1' ? ['node-1', 'node-2'] : ['node-2', 'node-1']
+  expect([status.primary, status.mirror?.state]).toEqual(['node-0', 'current'])
+  scene.usedBytes = 0.6 * gibibyte
+  await scene.of(nodes).delete(peer)
+  await scene.addClaim('clone', 'mirrored', { dataSource: { kind: 'PersistentVolumeClaim', name: 'data' } })
+  const volumes = [{ name: 'clone', persistentVolumeClaim: { claimName: 'clone' } }]
+  await scene.run('mirrored', [], { volumes, nodeSelector: { 'kubernetes.io/hostname': spare } }, 'reader')
+  expect((await scene.volume()).status.mirror?.peer).not.toBe(spare)
+  expect(await scene.events()).toMatch(/ProvisioningFailed: .*enough free storage for 679Mi/)
+  await scene.setRoom(spare, 0.7)
+  await scene.pass(15)
+  expect(
+    (await scene.volume('clone'))?.status.primary === spare || (await scene.volume()).status.mirror?.peer === spare,
+  ).toBe(true)
+})
+
+test('a btrfs volume is not placed on a node without btrfs', async () => {
+  scene = await VolumeScene.start(['a', 'a', 'a'])
+  scene.isUpgraded = false
+  for (const node of ['node-0', 'node-1']) await scene.setRoom(node, 100, undefined, 'btrfs')
+  await scene.run('copied')
+  await scene.pass(10)
+  expect((await scene.volume()).status).toMatchObject({ primary: 'node-2', copies: [] })
+})
+
 test('PVCs that cannot be served stay Pending and say why', async () => {
   scene = await VolumeScene.start()
   await scene.addClass('now', {}, { volumeBindingMode: 'Immediate' })
   await prepareForVolumes(scene.cluster.client, 'now')
   await scene.addClass('typo', { evry: '1m' })
-  await scene.addClaim('fine', 'now')
+  await scene.addClaim('fine', 'now', { resources: { requests: { storage: '1Ti' } } })
   await scene.addClaim('block', 'now', { volumeMode: 'Block' })
-  await scene.addClaim('huge', 'now', { resources: { requests: { storage: '1Ti' } } })
   await scene.addClaim('clone', 'now', { dataSource: { kind: 'PersistentVolumeClaim', name: 'absent' } })
   await scene.addClaim('typo', 'typo')
   await scene.pass(10)
   expect((await scene.of(replicatedVolumes).list()).items.map(({ spec }) => spec.claim.name)).toEqual(['fine'])
-  for (const text of ['block volumes', 'free: see skein check', 'absent', 'parameters[evry]: unknown'])
+  for (const text of ['block volumes', 'absent', 'parameters[evry]: unknown'])
     expect(await scene.events()).toContain(text)
 })
 
@@ -103,13 +132,4 @@ test('nodes that may run release 0.6.0 get no new mirror', async () => {
   expect((await scene.volume()).status).toMatchObject({ copies: ['node-1'] })
   await scene.run('mirrored', ['log'], {}, 'logs')
   expect(await scene.events()).toContain('run skein upgrade confirm')
-})
-
-test("a PVC that is too large for its site's disks gets an event with the sizes", async () => {
-  scene = await VolumeScene.start()
-  await scene.patch(namespaces, 'shop', { metadata: { labels: { [siteLabel]: 'a' } } })
-  for (const node of ['node-0', 'node-1']) await scene.setRoom(node, 9)
-  await scene.addClaim('data', 'skein-protected', { resources: { requests: { storage: '8Gi' } } })
-  await scene.pass(10)
-  expect(await scene.events()).toContain('needs 10496Mi on each server, and those of the site a have at most 9Gi')
 })

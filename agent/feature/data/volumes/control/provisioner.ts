@@ -3,9 +3,11 @@
 import { isEdgeNode } from '../../../../../api/object/edge-node.ts'
 import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import {
-  imageBytesFor,
+  imageNeedsAnnotation,
   type ReplicatedVolume,
   replicatedVolumes,
+  roomBytesFor,
+  volumeDriver,
   volumeSupportAnnotation,
 } from '../../../../../api/object/volume-kind.ts'
 import {
@@ -13,24 +15,24 @@ import {
   nodes,
   persistentvolumeclaims,
   persistentvolumes,
+  pods,
   storageclasses,
 } from '../../../../../api/schema/generated/resources.ts'
-import type { PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
+import type { PersistentVolumeClaim, Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { StorageClass } from '../../../../../api/schema/generated/types/storage-v1.ts'
 import { type ControllerDefinition, reads, watch } from '../../../../control/controller-runtime/controller.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { creationTimeMs } from '../../../../control/object/failed-over.ts'
-import { isDeleting, keyOf, nameOf, namespaceOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
+import { isDeleting, keyOf, nameOf, uidOf, withMetadata } from '../../../../control/object/meta.ts'
 import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
 import {
-  becomesFolder,
   classOf,
   isInAllowedTopology,
-  mayBecomeFolder,
   provisionerAnnotation,
   selectedNodeAnnotation,
   waitsForConsumer,
 } from '../../../../control/object/volume-match.ts'
+import { folderAdvice } from '../../../../control/scheduler/filter/replicated-volume.ts'
 import { withScratchMark } from '../../../../worker/volume/local-path/scratch.ts'
 import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary, place } from '../decision/placement.ts'
@@ -39,10 +41,10 @@ import { wantsShare } from '../decision/sharing.ts'
 import { withSingleServerMark } from '../site/default-protection.ts'
 import { resolveDataSource } from '../snapshot/data-source.ts'
 import { withMirrorPreference } from './classes.ts'
-import { filesystemFor, persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
+import { chooseFilesystem, persistentVolumeFor, sizeText, volumeFor } from './objects.ts'
 import { prefersMirror, readClass } from './parameters.ts'
 import { sharingObstacle } from './sharing.ts'
-import { claimKeyOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
+import { claimKeyOf, claimKeysOf, type VolumeView, watchNodes, writeState } from './volume-view.ts'
 
 const retryMs = 5000
 /** A new volume waits at most this long for its mirror, so that a blocked port does not keep its pods down. */
@@ -58,8 +60,7 @@ interface Request {
 export function provisioner(view: VolumeView): ControllerDefinition {
   const { informers } = view.context
   const claims = informers.of(persistentvolumeclaims)
-  const isOpen = (claim: PersistentVolumeClaim): boolean =>
-    !claim.spec?.volumeName && !isDeleting(claim) && !becomesFolder(claim)
+  const isOpen = (claim: PersistentVolumeClaim): boolean => !claim.spec?.volumeName && !isDeleting(claim)
   const openKeys = (): string[] => claims.list().filter(isOpen).map(keyOf)
   return {
     name: 'volume-provisioner',
@@ -68,6 +69,7 @@ export function provisioner(view: VolumeView): ControllerDefinition {
     watches: [
       watch(persistentvolumeclaims, (claim) => (isOpen(claim) ? [keyOf(claim)] : [])),
       watch(replicatedVolumes, (volume) => [claimKeyOf(volume)]),
+      watch(pods, (pod) => (refusalOfScheduler(pod) ? claimKeysOf(pod) : [])),
       watch(storageclasses, openKeys),
       watchNodes(openKeys),
       reads(persistentvolumes),
@@ -85,7 +87,10 @@ export function provisioner(view: VolumeView): ControllerDefinition {
       if (!volume && modeOfClass(storageClass) === 'mirrored' && !view.isUpgraded())
         return fail(request, 'A new mirrored volume waits until the upgrade is confirmed: run skein upgrade confirm')
       // The binder sets this when no existing PersistentVolume fits.
-      if (!claim.metadata?.annotations?.[provisionerAnnotation]) return explainWait(request)
+      const { [provisionerAnnotation]: asked, [selectedNodeAnnotation]: selected } = claim.metadata?.annotations ?? {}
+      const reason = selected ? undefined : view.podsOfClaim(key).map(refusalOfScheduler).find(Boolean)
+      if (reason) fail(request, reason)
+      if (asked !== volumeDriver) return undefined
       return volume ? finish(request, volume) : create(request, name)
     },
   }
@@ -117,32 +122,25 @@ function isSupportKnown({ context }: VolumeView, site: string | undefined): bool
   return servers.every(({ metadata }) => metadata?.annotations?.[volumeSupportAnnotation])
 }
 
-/** A chart's default size often exceeds a small disk, and the scheduler's message has no sizes. */
-function explainWait(request: Request): number | undefined {
-  const { view, claim, storageClass } = request
-  const site = boundSiteOf(view.context.informers.of(namespaces).get(namespaceOf(claim)))
-  if (!site || mayBecomeFolder(claim) || !isSupportKnown(view, site)) return undefined
-  const { spec } = volumeFor(claim, storageClass, '', '')
-  const able = [...view.nodes().values()].filter((node) => node.site === site && node.modes.includes(spec.mode))
-  const [neededBytes, freeBytes] = [imageBytesFor(spec), Math.max(...able.map((node) => node.freeBytes))]
-  if (neededBytes <= freeBytes) return undefined
-  const problem =
-    able.length === 0
-      ? `No server of the site ${site} supports ${spec.mode} volumes: run skein check there`
-      : `The volume needs ${sizeText(neededBytes)} on each server, and those of the site ${site} have at most ${sizeText(freeBytes)}: free disk space, or create the PVC with a smaller size`
-  return fail(request, `${problem}. For a volume without a replica, create the PVC with the class local-path`)
+/** Only the scheduler knows which nodes a pod may use, so its reason is repeated on the PVC. */
+function refusalOfScheduler({ spec, status }: Pod): string | undefined {
+  const message = spec?.nodeName ? undefined : status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message
+  return message?.includes(folderAdvice) ? message.replace(/ preemption: .*/, '') : undefined
 }
 
 async function create(request: Request, name: string): Promise<number | undefined> {
   const { view, writer, claim, storageClass } = request
   const resolved = await resolveDataSource(view.context.client, claim)
   if ('waiting' in resolved) return fail(request, resolved.waiting) ?? retryMs
-  const primary = await primaryFor(request, volumeFor(claim, storageClass, name, '', resolved.source))
+  const { source } = resolved
+  const fixed = volumeFor(claim, storageClass, name, '', source)
+  const origin = source && 'volume' in source ? view.volumes.get(source.volume) : undefined
+  chooseFilesystem(fixed.spec, origin?.spec, view.isUpgraded())
+  Object.assign(fixed.spec, await view.contentOf(origin))
+  const primary = await primaryFor(request, fixed)
   if (!primary) return retryMs
   const changesMode = prefersMirror(storageClass)
-  const fixed = volumeFor(claim, storageClass, name, primary, resolved.source)
-  const origin = resolved.source && 'volume' in resolved.source ? view.volumes.get(resolved.source.volume) : undefined
-  fixed.spec.filesystem = filesystemFor(origin?.spec, view.isUpgraded())
+  fixed.status.primary = primary
   const volume = changesMode ? withMirrorPreference(fixed) : fixed
   await writer.create(replicatedVolumes, {
     ...withSingleServerMark(view.context, volume, claim),
@@ -196,14 +194,16 @@ async function finish(request: Request, volume: ReplicatedVolume): Promise<numbe
 async function primaryFor(request: Request, volume: ReplicatedVolume): Promise<string | undefined> {
   const { view, writer, claim, storageClass } = request
   const { spec } = volume
+  const { filesystem = 'btrfs', contentBytes } = spec
   const facts = view.nodes(nameOf(volume))
   const { [selectedNodeAnnotation]: selected, ...annotations } = claim.metadata?.annotations ?? {}
   const boundSite = boundSiteOf(view.context.informers.of(namespaces).get(spec.claim.namespace))
   const isInSite = ({ site }: NodeFacts): boolean => boundSite === undefined || site === boundSite
-  const needs = `The volume needs a ready node${boundSite ? ` in site ${boundSite}` : ''} that supports ${spec.mode} volumes and has ${sizeText(imageBytesFor(spec))} free`
+  const needs = `The volume needs a ready node${boundSite ? ` in site ${boundSite}` : ''} that supports ${spec.mode} volumes with ${filesystem} and has ${sizeText(roomBytesFor(spec))} free`
   if (selected) {
     const node = facts.get(selected)
     if (node && isInSite(node) && canHold(node, spec)) return selected
+    annotations[imageNeedsAnnotation] = JSON.stringify({ filesystem, contentBytes })
     await writer.update(persistentvolumeclaims, withMetadata(claim, { annotations }))
     return fail(request, `${needs}, unlike ${selected}`)
   }

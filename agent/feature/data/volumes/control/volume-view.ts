@@ -3,10 +3,11 @@ import type { Informer } from '../../../../../api/client/informer.ts'
 import { siteOf } from '../../../../../api/object/site.ts'
 import {
   holdersOf,
-  imageBytesFor,
   type ReplicatedVolume,
   replicatedVolumes,
+  roomBytesFor,
   siteOwnerOf,
+  type VolumeSpec,
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
 import {
@@ -32,7 +33,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import type { Nodes } from '../decision/node-facts.ts'
 import { setOf } from '../decision/volume-set.ts'
-import type { HolderReports } from '../holder/report.ts'
+import { contentOn, type HolderReports } from '../holder/report.ts'
 import { boundFactsOf, factsOf, nodesOf } from './node-view.ts'
 
 const byClaim = 'claim'
@@ -54,6 +55,8 @@ export class VolumeView {
   readonly purgeDelays = new Map<string, number>()
   /** For each Volume in the trash, its stored age and since when this leader has seen that, by the monotonic clock. */
   readonly trashSteps = new Map<string, { trashedAt: string; seconds: number; sinceMs: number }>()
+  /** For each Volume whose new standby is still receiving its data, the room that this will take. */
+  readonly arrivals = new Map<string, number>()
   readonly #pods: Informer<Pod>
 
   constructor(context: ControlContext, holders: HolderReports, isUpgraded: () => boolean) {
@@ -92,16 +95,24 @@ export class VolumeView {
     )
   }
 
-  /** The room excludes the images of other volumes that are just being created, which the nodes may not have reported yet. */
+  /** The room excludes the images of other volumes that are just being created or filled, which the nodes may not have reported yet. */
   nodes(forVolume?: string): Nodes {
     const all = nodesOf(this.context.informers.of(nodes).list(), this.context.clock.nowMs())
     if (!this.isUpgraded()) for (const node of all.values()) node.modes = node.modes.filter((mode) => mode === 'copied')
     if (forVolume === undefined) return all
     for (const { metadata, spec, status } of this.volumes.list()) {
-      if (!status.provisioning || status.trashedAt || metadata?.name === forVolume) continue
-      for (const node of holdersOf(status).flatMap((name) => all.get(name) ?? [])) node.freeBytes -= imageBytesFor(spec)
+      if (status.trashedAt || metadata?.name === forVolume) continue
+      const arrivingBytes = status.mirror?.state === 'outdated' ? this.arrivals.get(metadata!.name!) : undefined
+      const names = status.provisioning ? holdersOf(status) : arrivingBytes ? [status.mirror!.peer] : []
+      for (const node of names.flatMap((name) => all.get(name) ?? []))
+        node.freeBytes -= arrivingBytes ?? roomBytesFor(spec)
     }
     return all
+  }
+
+  /** Asks the primary how much data an ext4 volume has. */
+  async contentOf(volume: ReplicatedVolume | undefined): Promise<Pick<VolumeSpec, 'contentBytes'>> {
+    return volume?.spec.filesystem ? contentOn(this.holders, volume.status.primary, nameOf(volume)) : {}
   }
 
   /** The nodes as the failover of these volumes sees them. */
@@ -128,7 +139,11 @@ export class VolumeView {
 
   /** All pods that name the PVC. Pending and terminating pods are included. */
   clientsOf(volume: ReplicatedVolume): Pod[] {
-    return this.claimOf(volume) ? this.#pods.byIndex(byClaim, claimKeyOf(volume)).filter((pod) => !isFinished(pod)) : []
+    return this.claimOf(volume) ? this.podsOfClaim(claimKeyOf(volume)) : []
+  }
+
+  podsOfClaim(key: string): Pod[] {
+    return this.#pods.byIndex(byClaim, key).filter((pod) => !isFinished(pod))
   }
 
   /** Whether all PVCs of the pod are shared volumes, so that none of them decides where it runs. */

@@ -1,7 +1,7 @@
-import type { VolumeMode } from '../../../../../api/object/volume-kind.ts'
+import type { VolumeMode, VolumeSupport } from '../../../../../api/object/volume-kind.ts'
 
 /** What the decisions about volumes need to know of a Node. */
-export interface NodeFacts {
+export interface NodeFacts extends Pick<VolumeSupport, 'lacksFilesystem'> {
   name: string
   site?: string | undefined
   /** The failure domain that an administrator has labelled, such as a rack. */

@@ -1,7 +1,9 @@
 /** Which nodes hold a volume's mirror and copies. */
 import {
   holdersOf,
-  imageBytesFor,
+  type ImageNeeds,
+  roomBytesFor,
+  supportsImage,
   type VolumeSpec,
   type VolumeState,
   wantedCopies,
@@ -14,8 +16,6 @@ import { withRetiring } from './primary-change.ts'
 export const replaceAfterMs = ({ health }: Pick<NodeFacts, 'health'>): number =>
   health === 'away' ? 3_600_000 : 600_000
 
-type Needs = Pick<VolumeSpec, 'mode' | 'sizeBytes'>
-
 export interface PlacementOptions {
   /** The holders of another volume of the same pod. They are preferred, because the volumes fail over together. */
   together?: readonly string[] | undefined
@@ -26,12 +26,12 @@ export interface PlacementOptions {
 }
 
 /** Whether a new image can be placed on the node. */
-export function canHold(node: NodeFacts, { mode, sizeBytes }: Needs): boolean {
-  return node.health === 'ready' && node.modes.includes(mode) && node.freeBytes >= imageBytesFor({ sizeBytes })
+export function canHold(node: NodeFacts, needs: ImageNeeds): boolean {
+  return node.health === 'ready' && supportsImage(node, needs) && node.freeBytes >= roomBytesFor(needs)
 }
 
 /** The primary of a volume for which no pod waits: the node with most room, among those with a neighbour if possible. */
-export function choosePrimary(needs: Needs, nodes: readonly NodeFacts[]): string | undefined {
+export function choosePrimary(needs: ImageNeeds, nodes: readonly NodeFacts[]): string | undefined {
   const able = nodes.filter((node) => canHold(node, needs) && !node.isCordoned)
   const isAlone = (node: NodeFacts): boolean => !able.some((other) => other !== node && shareNetwork(node, other))
   return bestBy(able, (node) => [isAlone(node), -node.freeBytes])?.name

@@ -2,9 +2,9 @@
 import {
   type CopyPolicy,
   holdersOf,
-  imageBytesFor,
   modeOf,
   type ReplicatedVolume,
+  roomBytesFor,
   volumeSupportAnnotation,
 } from '../../../../../api/object/volume-kind.ts'
 import type { Node, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
@@ -12,7 +12,7 @@ import type { StorageClass } from '../../../../../api/schema/generated/types/sto
 import { nameOf } from '../../../../control/object/meta.ts'
 import { withMirrorPreference } from '../control/classes.ts'
 import { nodesOf } from '../control/node-view.ts'
-import { sizeText, volumeFor } from '../control/objects.ts'
+import { chooseFilesystem, sizeText, volumeFor } from '../control/objects.ts'
 import { prefersMirror, readClass } from '../control/parameters.ts'
 import type { HolderReport } from '../decision/holder-report.ts'
 import { type MirrorObstacle, whyNotMirrored } from '../decision/mode.ts'
@@ -48,8 +48,10 @@ export class ProtectionPlanner {
     const volume = prefersMirror(this.storageClass) ? withMirrorPreference(fixed) : fixed
     const node = this.#nodes.get(primary)
     if (!node) return { refusal: `its node is not a full peer of the site` }
+    // No node offers mirrors before the upgrade is confirmed.
+    chooseFilesystem(volume.spec, undefined, node.modes.includes('mirrored'))
     if (!canHold(node, volume.spec)) return { refusal: `${primary} must ${requirements(volume)}` }
-    node.freeBytes -= imageBytesFor(volume.spec)
+    node.freeBytes -= roomBytesFor(volume.spec)
     return this.#replicated(volume)
   }
 
@@ -74,7 +76,7 @@ export class ProtectionPlanner {
     if (!('refusal' in planned) && planned.status.mirror) return planned
     return {
       code: 'no-room',
-      reason: `the server with its copy must support mirrors (see skein check), and have ${sizeText(imageBytesFor(volume.spec))} free`,
+      reason: `the server with its copy must support mirrors (see skein check), and have ${sizeText(roomBytesFor(volume.spec))} free`,
     }
   }
 
@@ -86,7 +88,7 @@ export class ProtectionPlanner {
       (modeOf({ spec, status }) === 'mirrored' ? status.mirror?.peer : status.copies[0]) ?? '',
     )
     if (!replica) return { refusal: `a second server of the site must ${requirements(volume)}` }
-    if (!holdersOf(volume.status).includes(replica.name)) replica.freeBytes -= imageBytesFor(spec)
+    if (!holdersOf(volume.status).includes(replica.name)) replica.freeBytes -= roomBytesFor(spec)
     const { epoch } = status
     const holder = { volume: nameOf(volume), node: replica.name, epoch, capacityBytes: spec.sizeBytes }
     const report: HolderReport = status.mirror
@@ -102,4 +104,4 @@ export class ProtectionPlanner {
 }
 
 const requirements = ({ spec }: ReplicatedVolume): string =>
-  `be ready, support ${spec.mode} volumes (see skein check), and have ${sizeText(imageBytesFor(spec))} free`
+  `be ready, support ${spec.mode} volumes (see skein check), and have ${sizeText(roomBytesFor(spec))} free`

@@ -1,5 +1,5 @@
 /** How a copy of a volume that prefers a mirror offers to become one. See DESIGN.md. */
-import { imageBytesFor, type MirrorReadiness, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import { type MirrorReadiness, roomBytesFor, type VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { withReadiness } from '../decision/mode.ts'
 import { isPrimaryChecked } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
@@ -38,5 +38,8 @@ async function readinessOf(held: HeldState): Promise<MirrorReadiness | undefined
   // A former primary learns only from its successor whether its last writes must be kept.
   if (held.record?.uncheckedEpoch !== undefined || held.hooks?.some((hooks) => hooks.mayRetire?.() === false))
     return undefined
-  return (held.parts.freeBytes?.() ?? Infinity) < imageBytesFor(held.volume.spec) ? 'no-room' : 'ready'
+  const { allocatedBytes: contentBytes } = await held.image.diskUsage()
+  return (held.parts.freeBytes?.() ?? Infinity) < roomBytesFor({ ...held.volume.spec, contentBytes })
+    ? 'no-room'
+    : 'ready'
 }

@@ -2,10 +2,10 @@ import { existsSync, readFileSync } from 'node:fs'
 import { findProgram, runProgram } from '../../../../../mesh/program/program.ts'
 import { succeeds } from './program.ts'
 
-/** What this machine lacks for volume images, as text; undefined if nothing. Loads no module. */
-export async function imageObstacle(): Promise<string | undefined> {
+/** What this machine lacks for images with this filesystem, as text; undefined if nothing. Loads no module. */
+export async function imageObstacle(filesystem: 'ext4' | 'btrfs'): Promise<string | undefined> {
   const present = {
-    btrfs: readFileSync('/proc/filesystems', 'utf8').includes('\tbtrfs\n'),
+    [filesystem]: readFileSync('/proc/filesystems', 'utf8').includes(`\t${filesystem}\n`),
     loop: existsSync('/sys/module/loop'),
   }
   const missing: string[] = []
@@ -14,7 +14,7 @@ export async function imageObstacle(): Promise<string | undefined> {
       missing.push(`the kernel module ${name}`)
   }
   if (!existsSync('/dev/loop-control')) missing.push('/dev/loop-control')
-  for (const name of ['losetup', 'fallocate', 'mount'])
+  for (const name of ['losetup', 'mount', ...(filesystem === 'btrfs' ? ['fallocate'] : [])])
     if (!findProgram(name)) missing.push(`the program ${name} (util-linux)`)
   return missing.length > 0 ? `this machine lacks ${missing.join(', ')}` : undefined
 }

@@ -15,7 +15,7 @@ type Options = HolderNeeds['options'] & { dataDirectory: string }
 export async function checkHost(role: Role, options: object): Promise<RequirementResult[]> {
   if (role === 'edge') return [ok('volumes', 'an edge node holds no volumes of the classes copied and mirrored')]
   return [
-    ...(await checkClasses()),
+    await checkClasses(),
     await checkSharing(),
     ...checkDisk(options as Options),
     ...checkNetwork(options as Options),
@@ -44,11 +44,9 @@ function checkNetwork({ storageNetwork }: Options): RequirementResult[] {
   ]
 }
 
-async function checkClasses(): Promise<RequirementResult[]> {
-  const obstacle = await imageObstacle()
-  if (obstacle) return [degraded('volumes', obstacle, 'this node holds no volumes of the classes copied and mirrored')]
-  const noMirrors = await mirrorObstacle()
-  if (!noMirrors) return [ok('volumes', 'classes copied and mirrored')]
-  const cost = 'protected volumes here do not fail over automatically: boot a kernel that has FUSE (CONFIG_FUSE_FS)'
-  return [degraded('volumes', `class copied, but not mirrored: ${noMirrors}`, cost)]
+async function checkClasses(): Promise<RequirementResult> {
+  const obstacle = (await imageObstacle('ext4')) ?? (await mirrorObstacle())
+  if (!obstacle) return ok('volumes', 'classes skein-protected, copied and mirrored')
+  const cost = 'this node holds no new replicated volumes, so PVCs may wait unless they name the class local-path'
+  return degraded('volumes', obstacle, cost)
 }

@@ -27,14 +27,17 @@ export function supportPublisher(
   canMirror: () => boolean,
   published: () => void,
 ): Reconciler {
-  let holdsImages: boolean | undefined
+  let kernelHas: Record<'ext4' | 'btrfs', boolean> | undefined
   let shares: boolean | undefined
   let freeBytes: number | undefined
   return new Reconciler({
     async reconcile() {
-      holdsImages ??= node.payload !== undefined && !(await imageObstacle())
+      kernelHas ??= { ext4: !(await imageObstacle('ext4')), btrfs: !(await imageObstacle('btrfs')) }
       shares ??= node.replicatedUsers.fileServers !== undefined && (await hasNfsClient())
       const isConfirmed = node.cluster.levels.isConfirmed
+      // The mirror process serves every ext4 image.
+      const [hasExt4, hasBtrfs] = [kernelHas.ext4 && canMirror(), kernelHas.btrfs]
+      const holdsImages = node.payload !== undefined && (hasExt4 || hasBtrfs)
       const modes: VolumeMode[] = holdsImages ? ['copied'] : []
       if (holdsImages && canMirror()) modes.push('mirrored')
       const { volumeImages } = node.directory
@@ -49,6 +52,7 @@ export function supportPublisher(
       const text = JSON.stringify({
         modes,
         freeBytes,
+        lacksFilesystem: !isConfirmed || hasExt4 === hasBtrfs ? undefined : hasExt4 ? 'btrfs' : 'ext4',
         storageNetwork,
         shares: shares || undefined,
       } satisfies VolumeSupport)

@@ -14,7 +14,7 @@ import type { SourceContext } from './fill/context.ts'
 import { Fills } from './fill/fills.ts'
 import { cloneStream, convertStream } from './fill/peer-rpc.ts'
 import { type ReplicatedData, replicatedData } from './fill/replicated-data.ts'
-import { cancelConversionCall, cloneCall, convertCall, definitionsCall } from './fill/rpc.ts'
+import { cancelConversionCall, cloneCall, conversionCandidatesCall, convertCall, definitionsCall } from './fill/rpc.ts'
 import { volumeSnapshotOrphaned } from './warnings.ts'
 
 interface Needs {
@@ -67,6 +67,10 @@ export async function start({
     admin: [
       handle(definitionsCall, async () => ({
         created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),
+      })),
+      handle(conversionCandidatesCall, async () => ({
+        requests: (await import('../convert/candidates.ts')).conversionCandidates(localApi.registry.view()),
+        isUpgradeConfirmed: cluster.levels.isConfirmed,
       })),
       handle(cancelConversionCall, async ({ pvc }) => (await conversions()).cancel(context, pvc)),
       handle(convertCall, async function* (request, signal) {

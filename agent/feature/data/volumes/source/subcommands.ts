@@ -1,3 +1,4 @@
+import { protectedClassName } from '../../../../../api/object/volume-kind.ts'
 import { askNode, nodeItems, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import {
   type CommandContext,
@@ -6,7 +7,15 @@ import {
   type Subcommand,
   usageStatus,
 } from '../../../../framework/command.ts'
-import { cancelConversionCall, cloneCall, convertCall, definitionsCall, type FillUpdate } from './fill/rpc.ts'
+import {
+  type ConvertRequest,
+  cancelConversionCall,
+  cloneCall,
+  conversionCandidatesCall,
+  convertCall,
+  definitionsCall,
+  type FillUpdate,
+} from './fill/rpc.ts'
 
 const claimHelp = 'the PVC, as NAMESPACE/NAME'
 
@@ -23,45 +32,87 @@ const definitions: Subcommand<RunningNodeFlags> = {
   },
 }
 
-type ConvertFlags = RunningNodeFlags & { class?: string; size?: string; cancel?: boolean }
+type ConvertFlags = RunningNodeFlags & { all?: boolean; class?: string; size?: string; cancel?: boolean }
 
-/** Undefined for `--cancel`. */
-function targetClass({ class: storageClass, size, cancel }: ConvertFlags): string | undefined {
-  if (cancel ? (storageClass ?? size) !== undefined : !storageClass)
-    throw new CommandError('give either --class copied or --class mirrored, or only --cancel', usageStatus)
-  return storageClass
+/** Empty for `--cancel`. */
+async function conversionsOf(flags: ConvertFlags, pvc: string | undefined): Promise<ConvertRequest[]> {
+  const { all = false, class: storageClass, size, cancel = false } = flags
+  if (all === (pvc !== undefined)) throw new CommandError('give either a PVC or --all', usageStatus)
+  if ((all && cancel) || ((all || cancel) && (storageClass ?? size) !== undefined))
+    throw new CommandError(`${all ? '--all' : '--cancel'} cannot be combined with the other flags`, usageStatus)
+  if (cancel) return []
+  if (pvc !== undefined && storageClass) return [{ pvc, storageClass, size }]
+  const { requests, isUpgradeConfirmed } = await askNode(flags, conversionCandidatesCall)
+  if (pvc !== undefined)
+    return [{ pvc, storageClass: protectedClassName, ...requests.find((one) => one.pvc === pvc), size }]
+  if (isUpgradeConfirmed) return requests
+  throw new CommandError('--all needs a confirmed upgrade: run skein upgrade confirm')
+}
+
+/** One PVC's obstacle does not keep the others from being converted. */
+async function convertAll(flags: ConvertFlags, requests: ConvertRequest[], context: CommandContext): Promise<number> {
+  const isText = context.output !== 'json'
+  const converted: string[] = []
+  const failed: { pvc: string; error: string }[] = []
+  for (const request of requests) {
+    const { pvc } = request
+    const print = (line: string): void => void (isText && context.print(line))
+    print(`converting ${pvc}`)
+    await follow(nodeItems(flags, convertCall, request), { ...context, print }).then(
+      () => converted.push(pvc),
+      ({ message }: Error) => failed.push({ pvc, error: message }),
+    )
+  }
+  if (!isText) context.print(JSON.stringify({ converted, failed }))
+  else if (requests.length === 0) context.print('no PVC needs a conversion')
+  if (failed.length === 0) return 0
+  const reasons = failed.map(({ pvc, error }) => `${pvc}: ${error}`).join('; ')
+  throw new CommandError(`${failed.length} of ${requests.length} PVCs were not converted: ${reasons}`)
 }
 
 const convert: Subcommand<ConvertFlags> = {
   name: 'convert',
-  summary: 'move a local-path volume to the class copied or mirrored, under the same PVC',
+  summary: 'turn a local-path volume into a replicated one, or a btrfs volume into ext4, under the same PVC',
   description:
-    'The pods that use the PVC are restarted once. The conversion continues if this command is interrupted; run it again to see the progress.',
+    'The pods that use the PVC are restarted once. A conversion continues if this command is interrupted; run it again to see the progress, and to convert the remaining PVCs.',
   examples: {
+    'skein volumes convert --all': 'Mirror all folders that PVCs got by default, and convert all btrfs volumes.',
     'skein volumes convert shop/data --class copied': 'Give the volume a copy on another server.',
     'skein volumes convert shop/data --class mirrored --size 20Gi': 'Convert a volume that has outgrown its PVC.',
   },
   declare(command) {
     command
-      .argument('<pvc>', claimHelp)
-      .option('--class <name>', 'copied, mirrored, or another StorageClass of their provisioner')
+      .argument('[pvc]', claimHelp)
+      .option(
+        '--all',
+        'convert each btrfs volume, and each folder in a site with two servers whose PVC did not choose local-path',
+      )
+      .option(
+        '--class <name>',
+        'copied, mirrored, or another StorageClass of their provisioner (default: skein-protected, or the class of a btrfs volume)',
+      )
       .option(
         '--size <quantity>',
         'size of the new volume, which is enforced (default: the size of the PVC, or twice its data if that is more)',
       )
-      .option('--cancel', 'stop a running conversion, and keep the local-path volume')
+      .option('--cancel', 'stop a running conversion, and keep the former volume')
   },
-  async preview(flags, [pvc = '']) {
-    if (!targetClass(flags)) return []
+  async preview(flags, [given]) {
+    const requests = await conversionsOf(flags, given)
+    if (requests.length === 0) return []
     return [
-      `restart the pods that use ${pvc} once, even if a PodDisruptionBudget never allows that`,
+      `restart the pods that use ${given ?? 'these PVCs'} once, even if a PodDisruptionBudget never allows that`,
       `enforce ${flags.size ? `a size of ${flags.size}` : "the PVC's size, or twice the size of its data if that is more and fits"}`,
-      `replace its local-path volume with one of the class ${flags.class}, which cannot be undone`,
+      ...requests.map(
+        ({ pvc, storageClass }) =>
+          `replace the volume of ${pvc} with one of the class ${storageClass}, which cannot be undone`,
+      ),
     ]
   },
-  async run(flags, [pvc = ''], context) {
-    const [storageClass, size] = [targetClass(flags), flags.size]
-    if (storageClass) return follow(nodeItems(flags, convertCall, { pvc, storageClass, size }), context)
+  async run(flags, [pvc], context) {
+    const requests = await conversionsOf(flags, pvc)
+    if (pvc === undefined) return convertAll(flags, requests, context)
+    if (requests[0]) return follow(nodeItems(flags, convertCall, requests[0]), context)
     await askNode(flags, cancelConversionCall, { pvc })
     const text = `the conversion of ${pvc} is cancelled`
     context.print(context.output === 'json' ? JSON.stringify({ pvc, cancelled: true }) : text)

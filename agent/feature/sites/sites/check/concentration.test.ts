@@ -19,7 +19,12 @@ const nodesIn = (zones: string, sites = 'rrrrr'): Node[] =>
   })
 
 /** A StatefulSet with one pod on each of the hosts. Those in capitals have a local-path volume. */
-function factsOf(hosts: string, labels = {}, more: Partial<ClusterFacts> = {}): ClusterFacts {
+function factsOf(
+  hosts: string,
+  labels = {},
+  more: Partial<ClusterFacts> = {},
+  storageClassName = 'local-path',
+): ClusterFacts {
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true }]
   const pods = [...hosts].map((host, at): Pod => {
     const volumes = host < 'a' ? [{ name: 'v', persistentVolumeClaim: { claimName: `data-${at}` } }] : []
@@ -27,7 +32,7 @@ function factsOf(hosts: string, labels = {}, more: Partial<ClusterFacts> = {}): 
     return { metadata: { namespace: 'app', name: `db-${at}`, ownerReferences }, spec }
   })
   const storage = pods.map(({ spec }, at) => {
-    const claim = { metadata: { namespace: 'app', name: `data-${at}`, uid: `${at}` }, spec: {} }
+    const claim = { metadata: { namespace: 'app', name: `data-${at}`, uid: `${at}` }, spec: { storageClassName } }
     return [`app/data-${at}`, { claim, bound: volumeFor(claim, spec!.nodeName!, '/data', 'Delete') }] as const
   })
   const namespaces = new Map([['app', { metadata: { labels } }]])
@@ -36,8 +41,8 @@ function factsOf(hosts: string, labels = {}, more: Partial<ClusterFacts> = {}): 
 }
 
 test.each<[string, ClusterFacts, string]>([
-  ['a database', factsOf('A'), 'data-on-one-server: run skein protect --all'],
-  ['one in a fleet', factsOf('A', {}, { nodes: nodesIn('---', 'rrs') }), 'data-on-one-server: run skein protect app'],
+  ['a database', factsOf('A'), 'data-on-one-server: run skein volumes convert --all'],
+  ['one on a second disk', factsOf('A', {}, {}, 'large'), 'data-on-one-server: run skein volumes convert app/data-0'],
   [
     'a Compose project',
     factsOf('A', { 'skein.local/compose-project': 'app' }),

@@ -1,15 +1,21 @@
 /** What depends on one server or one zone, whether or not its namespace is protected. Pure. */
-import { boundSiteOf, declinesProtection, explicitZoneOf, siteOf } from '../../../../../api/object/site.ts'
+import {
+  boundSiteOf,
+  declinesProtection,
+  explicitZoneOf,
+  isComposeProject,
+  siteOf,
+} from '../../../../../api/object/site.ts'
 import { holdersOf } from '../../../../../api/object/volume-kind.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
-import { isOnNode } from '../../../../control/object/volume-match.ts'
+import { isDeleting, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { isFolderByDefault, isLocalPath, isOnNode } from '../../../../control/object/volume-match.ts'
 import type { RiskFindings } from '../../../../framework/warning.ts'
-import { isComposeProject, isSystemNamespace } from '../site-admission/binding-rules.ts'
+import { isSystemNamespace } from '../site-admission/binding-rules.ts'
 import { type ClusterFacts, nodeNamed, type Storage, storageOf, workloadOf } from './facts.ts'
 import { subjectOf, type Workload } from './prediction.ts'
 import { isReady } from './readiness.ts'
-import { dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
+import { composeRemedy, dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
 import { serversOf } from './scenario.ts'
 
 type Risks = RiskFindings['risks']
@@ -44,9 +50,13 @@ function nodesWith({ bound, volume }: Storage, { nodes }: ClusterFacts): string[
   return bound?.spec?.nodeAffinity?.required ? nodes.filter((node) => isOnNode(bound, node)).map(nameOf) : undefined
 }
 
+function remedyFor({ claim, bound }: Storage): string {
+  if (!bound || !isLocalPath(bound)) return `run skein protect ${namespaceOf(claim)}`
+  return `run skein volumes convert ${isFolderByDefault(claim, bound) ? '--all' : keyOf(claim)}`
+}
+
 /** A workload with pods on several servers is taken to replicate itself. A site of one server has no remedy, and is left out. */
 export function serverRisks(facts: ClusterFacts): Risks {
-  const isOneSite = new Set(facts.nodes.map(siteOf)).size === 1
   return workloadsOf(facts).flatMap(({ workload, pods, hosts: [host = '', ...others], storage }) => {
     const node = nodeNamed(facts, host)
     const site = siteOf(node)
@@ -56,8 +66,13 @@ export function serverRisks(facts: ClusterFacts): Risks {
       one.volume ? one.volume.spec.policy.failover !== 'auto' : nodesWith(one, facts)?.length === 1
     // The site's check reports the data of a protected namespace.
     const tied = !boundSiteOf(namespace) && !declinesProtection(namespace) && storage.find(isTied)
-    const scope = isComposeProject(namespace) ? 'compose' : isOneSite ? 'all' : 'namespace'
-    if (tied) return dataOnOneServer(workload, host, nameOf(tied.claim), scope)
+    if (tied)
+      return dataOnOneServer(
+        workload,
+        host,
+        nameOf(tied.claim),
+        isComposeProject(namespace) ? composeRemedy(workload.namespace) : remedyFor(tied),
+      )
     // Pods that share a volume of one node cannot be spread, and a rollout has two pods of one replica.
     const sharesVolume = storage.some((one, at) => storage.indexOf(one) !== at && nodesWith(one, facts))
     const revisions = new Set(pods.map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid))

@@ -60,15 +60,12 @@ export const dataOnOneServer = defineRisk(
   {
     code: 'data-on-one-server',
     summary: "A workload's volume does not fail over, although its site has a second server.",
-    remedy: 'Run skein protect --all, or skein protect NAMESPACE.',
+    remedy: 'Run skein volumes convert --all. For a copied volume, run skein protect NAMESPACE.',
   },
-  (workload: Workload, node: string, pvc: string, scope: 'all' | 'namespace' | 'compose') => ({
+  (workload: Workload, node: string, pvc: string, remedy: string) => ({
     ...aboutWorkload(workload),
     text: `if ${node} dies, the ${subjectOf(workload)} stops, because its PVC ${pvc} does not fail over`,
-    remedy:
-      scope === 'compose'
-        ? composeRemedy(workload.namespace)
-        : `run skein protect ${scope === 'all' ? '--all' : workload.namespace}`,
+    remedy,
   }),
 )
 

@@ -1,5 +1,4 @@
-import { boundSiteOf, classChosenAnnotation } from '../../../../../api/object/site.ts'
-import { protectedClassName } from '../../../../../api/object/volume-kind.ts'
+import { boundSiteOf } from '../../../../../api/object/site.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import {
   namespaces,
@@ -8,30 +7,25 @@ import {
   persistentvolumes,
 } from '../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { controllerOf, isDeleting, nameOf } from '../../../../control/object/meta.ts'
-import { localPathProvisioner, provisionedByAnnotation } from '../../../../control/object/volume-match.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
+import { isFolderByDefault } from '../../../../control/object/volume-match.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { serverCount } from '../check/readiness.ts'
 import { pvcUnprotected } from './warnings.ts'
 
-/** For PVCs that got a local-path volume by default, because they are older than the binding or their node could hold no image. */
+/** For PVCs that got a local-path volume by default, and are in a protected namespace. */
 export function unprotectedPvcWarnings(view: ClusterView): Warning[] {
-  const isFolder = ({ spec }: PersistentVolumeClaim): boolean => {
-    const bound = view.get(persistentvolumes, '', spec?.volumeName ?? '')?.object as PersistentVolume | undefined
-    return bound?.metadata?.annotations?.[provisionedByAnnotation] === localPathProvisioner
-  }
+  const isFolder = (claim: PersistentVolumeClaim): boolean =>
+    isFolderByDefault(
+      claim,
+      view.get(persistentvolumes, '', claim.spec?.volumeName ?? '')?.object as PersistentVolume | undefined,
+    )
   return view.list(namespaces).flatMap((namespace) => {
     const site = boundSiteOf(namespace)
     if (!site) return []
     const names = (view.list(persistentvolumeclaims, nameOf(namespace)) as PersistentVolumeClaim[])
-      .filter(
-        (claim) => !isDeleting(claim) && controllerOf(claim)?.kind !== 'Pod' && mayBeDefault(claim) && isFolder(claim),
-      )
+      .filter(isFolder)
       .map(nameOf)
     return names.length > 0 && serverCount(site, view.list(nodes)) > 1 ? pvcUnprotected(nameOf(namespace), names) : []
   })
 }
-
-const mayBeDefault = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
-  spec?.storageClassName === protectedClassName ||
-  (spec?.storageClassName === 'local-path' && !metadata?.annotations?.[classChosenAnnotation])

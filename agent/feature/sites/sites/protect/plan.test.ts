@@ -170,8 +170,11 @@ test('a repeated plan has only what remains', () => {
 test.each<[string, Partial<ClusterFacts>]>([
   ['needs two full peers', { nodes: [b, office] }],
   ['not ready: a', { nodes: [{ ...a, status: {} }, b], storage: new Map() }],
-  ['PVC data: a second server', { nodes: [node('a', 'shop', ['copied'], 9), b] }],
-  ['PVC log: b must be ready', { storage: new Map([folder('data'), folder('log')]) }],
+  ['PVC data: a second server', { nodes: [node('a', 'shop', ['copied'], 0), b] }],
+  [
+    'PVC log: b must be ready',
+    { nodes: [a, node('b', 'shop', undefined, 0.1)], storage: new Map([folder('data'), folder('log')]) },
+  ],
   ['in the sites office, shop', { storage: new Map([folder('data', 'o')]) }],
   ['choose its site with --site', { pods: [], storage: new Map() }],
   ['no controller would restart', { pods: [{ ...database, metadata: { name: 'bare', namespace: 'app' } }] }],

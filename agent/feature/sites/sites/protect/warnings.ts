@@ -8,7 +8,7 @@ export const pvcUnprotected = defineWarning(
     scope: 'cluster',
     causedBy: [],
     summary:
-      'A PVC of a protected namespace has a local-path volume, because it was created before the namespace was protected, or its node could not hold a replicated volume.',
+      'A PVC of a protected namespace has a local-path volume, because it was created before the namespace was protected, or by release 0.6.0 on a node that could not hold a replicated volume.',
     remedy: 'Run skein protect NAMESPACE, which restarts the pods of the PVC once.',
   },
   (namespace: string, [first, ...others]: string[]) => ({

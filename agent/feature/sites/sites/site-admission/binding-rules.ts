@@ -19,9 +19,6 @@ export const isSystemNamespace = (name: string): boolean =>
   name.startsWith('kube-') || name.startsWith('skein-stack-') || systemNamespaces.includes(name)
 
 /** Its pods run only on the server of `skein up`, which may be in any site, and its volumes have no size that could be enforced. */
-export const isComposeProject = (namespace: KubernetesObject | undefined): boolean =>
-  namespace?.metadata?.labels?.['skein.local/compose-project'] !== undefined
-
 export const hasAllNodes = (site: string, all: readonly KubernetesObject[]): boolean =>
   all.length > 0 && all.every((node) => siteOf(node) === site)
 

@@ -4,6 +4,7 @@ import {
   boundSiteLabel,
   boundSiteOf,
   declinesProtection,
+  isComposeProject,
   protectLabel,
   siteLabel,
   siteOf,
@@ -14,7 +15,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../../../../../api/resou
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
-import { bindingRefusal, isComposeProject, isSystemNamespace } from './binding-rules.ts'
+import { bindingRefusal, isSystemNamespace } from './binding-rules.ts'
 
 /** The site of `skein protect --all`. A Site without nodes, as from another cluster's export, would strand every new pod. */
 export function protectingSite(view: Pick<ClusterView, 'list'>): string | undefined {

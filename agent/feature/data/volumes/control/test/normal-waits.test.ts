@@ -22,5 +22,5 @@ test('a pod whose server has not reported its volume support gets a warning only
 
 test('a pod whose server lacks the support gets a warning at once', async () => {
   await runWithSupport(JSON.stringify({ modes: [], freeBytes: 0 }))
-  expect(await scene.events()).toMatch(/FailedScheduling: .*did not support copied volumes/)
+  expect(await scene.events()).toMatch(/FailedScheduling: .*did not support the replicated volume/)
 })

@@ -41,6 +41,7 @@ export class VolumeScene {
   isStalled = false
   isUpgraded = true
   isMirrorBlocked = false
+  usedBytes = 0
   #stopHolders = (): void => {}
 
   readonly holders: HolderReports = {
@@ -50,7 +51,7 @@ export class VolumeScene {
       const { epoch, purged, mirror, primary } = status
       const base = { node, volume, epoch, capacityBytes: gibibyte }
       if (purged) return []
-      if (primary === node) return [{ ...base, role: 'primary', primaryEpoch: epoch }]
+      if (primary === node) return [{ ...base, role: 'primary', primaryEpoch: epoch, usedBytes: this.usedBytes }]
       if (mirror?.peer === node) return [{ ...base, role: 'mirror', mirror: { state: 'disconnected' } }]
       const newest = { epoch, sequence: 1, takenAtMs: this.time.nowMs() - this.lagSeconds * 1000 }
       return [
@@ -123,8 +124,13 @@ export class VolumeScene {
     return new Promise((resolve) => setTimeout(resolve, seconds * 1000))
   }
 
-  setRoom(node: string, gibibytes: number, shares?: true): Promise<unknown> {
-    const support = JSON.stringify({ modes: ['copied', 'mirrored'], freeBytes: gibibytes * gibibyte, shares })
+  setRoom(node: string, gibibytes: number, shares?: true, lacksFilesystem?: string): Promise<unknown> {
+    const support = JSON.stringify({
+      modes: ['copied', 'mirrored'],
+      freeBytes: gibibytes * gibibyte,
+      shares,
+      lacksFilesystem,
+    })
     return this.patch(nodes, node, { metadata: { annotations: { [volumeSupportAnnotation]: support } } })
   }
 

@@ -3,9 +3,10 @@
 import { objectWhen } from '../../../../../../api/client/object-when.ts'
 import { ignoreNotFound } from '../../../../../../api/object/api-error.ts'
 import {
-  imageBytesFor,
   type ReplicatedVolume,
   replicatedVolumes,
+  roomBytesFor,
+  supportsImage,
   type VolumeSource,
   type VolumeSpec,
   volumeSupportAnnotation,
@@ -23,9 +24,10 @@ import { modeOfClass, volumeSupportOf } from '../../../../../control/object/repl
 import { manifestFor } from '../../../../../worker/volume/local-path/folder-manifest.ts'
 import type { FolderOwner } from '../../../../../worker/volume/local-path/folder-owner.ts'
 import { withMirrorPreference } from '../../control/classes.ts'
-import { filesystemFor, persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
+import { chooseFilesystem, persistentVolumeFor, referenceTo, sizeText, volumeFor } from '../../control/objects.ts'
 import { prefersMirror, readClass } from '../../control/parameters.ts'
 import { prepareForVolumes } from '../../control/prepare.ts'
+import { contentOn } from '../../holder/report.ts'
 import { awaitedOrphan } from '../../shared/awaited-orphan.ts'
 import type { SourceContext } from './context.ts'
 
@@ -44,7 +46,7 @@ export async function replicatedClass({ client }: SourceContext, name = ''): Pro
 
 /** Prepares the cluster for volumes of the class, and returns the Volume that the PVC gets on this node. */
 export async function preparedVolume(
-  { client, nodeName, fills, isUpgraded }: SourceContext,
+  { client, nodeName, fills, holders, isUpgraded }: SourceContext,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   name: string,
@@ -54,22 +56,24 @@ export async function preparedVolume(
   const volume = volumeFor(claim, storageClass, name, nodeName, source)
   const cloned = source.kind === 'clone' || source.kind === 'snapshot' ? source.volume : undefined
   // An orphaned image has no Volume.
-  const origin =
-    cloned && (fills.holder?.images.get(cloned)?.record ?? (await client.resource(replicatedVolumes).get(cloned)).spec)
-  volume.spec.filesystem = filesystemFor(origin || undefined, isUpgraded())
+  const image = cloned ? fills.holder?.images.get(cloned) : undefined
+  const stored = cloned && !image ? await client.resource(replicatedVolumes).get(cloned) : undefined
+  chooseFilesystem(volume.spec, image?.record ?? stored?.spec, isUpgraded())
+  if (cloned && volume.spec.filesystem)
+    Object.assign(volume.spec, await contentOn(holders, stored?.status.primary ?? nodeName, cloned))
   return prefersMirror(storageClass) ? withMirrorPreference(volume) : volume
 }
 
-export async function checkSupport(
-  { client, nodeName }: SourceContext,
-  { mode, sizeBytes }: VolumeSpec,
-): Promise<void> {
+export async function checkSupport({ client, nodeName }: SourceContext, spec: VolumeSpec): Promise<void> {
   const node = await objectWhen(client.resource(nodes), nodeName, ({ metadata }) =>
     Boolean(metadata?.annotations?.[volumeSupportAnnotation]),
   )
-  const { modes, freeBytes } = volumeSupportOf(node ?? {})
-  if (!modes.includes(mode)) throw new Error(`${nodeName} cannot hold ${mode} volumes: run skein check there`)
-  const neededBytes = imageBytesFor({ sizeBytes })
+  const support = volumeSupportOf(node ?? {})
+  if (!supportsImage(support, spec))
+    throw new Error(
+      `${nodeName} cannot hold ${spec.mode} volumes with ${spec.filesystem ?? 'btrfs'}: run skein check there`,
+    )
+  const [neededBytes, freeBytes] = [roomBytesFor(spec), support.freeBytes]
   if (freeBytes < neededBytes)
     throw new Error(
       `the volume needs ${sizeText(neededBytes)} on ${nodeName}, which has room for ${sizeText(freeBytes)}: free some disk space`,

@@ -21,6 +21,12 @@ export const convertCall = adminCall('volumes-convert', {
   .streams<FillUpdate>()
 export type ConvertRequest = RequestOf<typeof convertCall>
 
+/** A conversion before the upgrade from release 0.6.0 is confirmed gives a btrfs volume. */
+export const conversionCandidatesCall = adminCall('volumes-convert-candidates').returns<{
+  requests: ConvertRequest[]
+  isUpgradeConfirmed: boolean
+}>()
+
 export const cancelConversionCall = adminCall('volumes-convert-cancel', { pvc: field.string })
   .logs('pvc')
   .returns<void>()

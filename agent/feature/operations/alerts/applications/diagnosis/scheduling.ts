@@ -129,6 +129,7 @@ function bySchedulerMessage(pod: Pod, message?: string): Diagnosis | undefined {
     [/Insufficient ([\w./-]*\w)/, (name) => row(`no node has enough free ${name}`, 'lower its resource requests')],
     [/Too many pods/, () => ({ because: 'the nodes have their maximum of pods', remedy: 'add a server' })],
     [/free ports/, () => row('its hostPort is in use', 'change the hostPort')],
-    [/(copied|mirrored) volumes/, (mode) => storage(`no node supports ${mode} volumes`)],
+    [/the volume's mirror/, () => storage('no second server can hold the mirror of its PVC')],
+    [/replicated volume|volume-holder/, () => storage('no node supports its replicated volume')],
   ])
 }
