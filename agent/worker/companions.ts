@@ -1,7 +1,5 @@
-import { join } from 'node:path'
 import type { Informer } from '../../api/client/informer.ts'
 import type { Pod, Service } from '../../api/schema/generated/types/core-v1.ts'
-import { EarlyPurges } from './disk-space/early-purges.ts'
 import { DiskSpaceOwner, type SpaceHolder } from './disk-space/owner.ts'
 import { EvictionManager } from './eviction/eviction-manager.ts'
 import { StorageLimits } from './eviction/storage-limits.ts'
@@ -110,10 +108,7 @@ function unusedImages(images: ImageGarbageCollector, { dataDirectory, limits }: 
   })
   return {
     directory: dataDirectory,
-    removable: () =>
-      isCollected && images.spareBytes > 0
-        ? [{ kind: 'unused-images', sizeBytes: () => images.spareBytes, remove }]
-        : [],
+    removable: () => (isCollected && images.spareBytes > 0 ? [{ sizeBytes: () => images.spareBytes, remove }] : []),
   }
 }
 
@@ -127,14 +122,12 @@ export function diskSpaceOwner(
     dataDirectory,
     log,
     thresholds: thresholdsOf(options),
-    earlyPurges: new EarlyPurges(join(dataDirectory, 'early-purges.json'), parts.clock),
-    isAwaited: (volume) => local().isAwaited(volume),
-    holders: () => [
-      parts.logs.kept,
-      unusedImages(images(), options),
-      ...local().trash.all,
-      parts.volumes.drivers.replicated.provider?.trash,
-    ],
+    holders: () => [parts.logs.kept, unusedImages(images(), options)],
+    onCheck() {
+      void parts.logs.kept.maintain()
+      for (const trash of local().trash.all) void trash.maintain()
+      parts.volumes.drivers.replicated.provider?.checkRoom?.()
+    },
   })
 }
 

@@ -12,7 +12,6 @@ import {
   type NodeWorkerDependencies,
   thresholdsOf,
 } from './companions.ts'
-import type { EarlyPurges } from './disk-space/early-purges.ts'
 import type { EvictionManager } from './eviction/eviction-manager.ts'
 import { nodePressure } from './eviction/warnings.ts'
 import type { ImageGarbageCollector } from './image/gc/garbage-collector.ts'
@@ -64,7 +63,6 @@ export class NodeWorker implements Worker {
   readonly #podWorkers: PodWorkers
   readonly #images: ImageGarbageCollector
   readonly #imports: ImageImports
-  readonly #earlyPurges: EarlyPurges
   readonly #logRotation: LogRotation
   readonly #localPath: LocalVolumes
   readonly #companions: Companion[]
@@ -86,8 +84,6 @@ export class NodeWorker implements Worker {
       () => this.#images,
       () => this.#localPath,
     )
-    const { earlyPurges } = diskSpace
-    this.#earlyPurges = earlyPurges
     const { dataDirectory, podManifestPath } = options
     this.#staticPods = podManifestPath
       ? new StaticPods(
@@ -104,7 +100,7 @@ export class NodeWorker implements Worker {
     this.#images = imageCollector(given, this.#podWorkers, this.prefetcher, () => this.repair)
     this.repair = imageRepair(given, this.#podWorkers, this.#images)
     this.#imports = new ImageImports(parts, options.imageDirectory, join(dataDirectory, 'image-archives.json'))
-    this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), { ...parts, earlyPurges })
+    this.#localPath = new LocalVolumes(options.client, resolve(dataDirectory), parts)
     this.trash = this.#localPath.trash
     this.eviction = evictionManager(given, this.#podWorkers, this.#images, this.#localPath, diskSpace)
     this.#logRotation = new LogRotation(runtime.connection, this.#podWorkers, parts.logs, options.log, options.limits)
@@ -219,7 +215,6 @@ export class NodeWorker implements Worker {
       this.#images.integrity,
       this.repair,
       this.eviction,
-      this.#earlyPurges,
       this.#logRotation,
       this.prefetcher,
       this.#localPath,

@@ -192,7 +192,6 @@ export const runtime = defineFeature({
   neededFor: 'pods',
   readiness: 'runtime',
   warnings: () => [
-    import('../../worker/disk-space/warnings.ts'),
     import('../../worker/eviction/warnings.ts'),
     import('../../worker/image/integrity/warnings.ts'),
     import('../../worker/image/prefetch/warnings.ts'),

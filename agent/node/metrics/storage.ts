@@ -18,7 +18,7 @@ export function storageMetrics(worker: Pick<Worker, 'volumeFolders' | 'removedIm
     const purged = Object.entries(worker.trash.purgedCounts).map(([reason, count]) =>
       counter(
         'skein_volume_trash_purged_total',
-        'Volumes removed from the trash permanently, by reason: expired, disk-pressure, limit or command.',
+        'Volumes removed from the trash permanently, by reason: expired or command.',
         count,
         { reason },
       ),

@@ -249,7 +249,7 @@ export const diskSpaceLow = defineWarning(
     causedBy: [],
     signals: 'disk-full',
     summary: 'Less than 1 GB is free on the disk of the data directory.',
-    remedy: 'Free some space on that disk.',
+    remedy: 'Free some space on that disk. Deleted volumes keep theirs for 7 days, or until skein volumes purge.',
   },
   (freeBytes: number) => ({
     text: `${Math.floor(freeBytes / 1e6)} MB are free on this node's disk`,

@@ -3,47 +3,33 @@ import { within } from '../../../mesh/clock/deadline.ts'
 import { KeyedMutex } from '../../../mesh/concurrency/keyed-mutex.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
 import type { Threshold } from '../model/eviction-thresholds.ts'
-import type { EarlyPurges } from './early-purges.ts'
-import {
-  type Amount,
-  type Candidate,
-  canMeet,
-  type DeletedVolume,
-  type DiskSpace,
-  isNothing,
-  isRecent,
-  missingFor,
-  type Need,
-  reliefOrder,
-  removalOrder,
-  sparingOrder,
-} from './policy.ts'
+import { type Amount, type DiskSpace, isNothing, missingFor, type Need } from './policy.ts'
 
 /** A disk that hangs must not hold up the others. */
 const statPatienceMs = 1000
 
-export type Removable = Candidate & {
-  /** 0 if it cannot be measured. */
-  sizeBytes(): Promise<number> | number
-  /** Logs and images remove only what is missing. Returns what was freed. */
+export interface Removable {
+  sizeBytes(): number
+  /** Removes only what is missing. Returns what was freed. */
   remove(missing: Amount): Promise<Amount>
 }
 
-/** Something that keeps data which may give way. It does not look at the disk's free space itself. */
+/**
+ * Something that keeps data which may give way. The data of volumes never does, not even in the trash.
+ * It does not look at the disk's free space itself.
+ */
 export interface SpaceHolder {
   readonly directory: string
   removable(): Removable[]
-  /** Regular work, such as expiry. Never rejects. */
-  maintain?(): unknown
 }
 
 export interface DiskSpaceOptions {
   dataDirectory: string
   thresholds: readonly Threshold[]
-  holders(): (SpaceHolder | undefined)[]
-  /** Whether a PVC waits for the volume, which then never gives way. */
-  isAwaited(volume: DeletedVolume): boolean
-  earlyPurges: EarlyPurges
+  /** In the order in which they give way. */
+  holders(): SpaceHolder[]
+  /** Regular work that shares the timer of `maintain`, such as the expiry of the trash. */
+  onCheck?(): void
   log: Logger
   /** Replaces the measurement of the real disk. */
   diskSpace?(directory: string): Promise<DiskSpace>
@@ -51,7 +37,6 @@ export interface DiskSpaceOptions {
 
 /** Decides what leaves this node's disks when they fill. policy.ts has the rules. */
 export class DiskSpaceOwner {
-  readonly earlyPurges: EarlyPurges
   readonly #options: DiskSpaceOptions
   /** By device. */
   readonly #mutex = new KeyedMutex()
@@ -60,12 +45,11 @@ export class DiskSpaceOwner {
 
   constructor(options: DiskSpaceOptions) {
     this.#options = options
-    this.earlyPurges = options.earlyPurges
   }
 
   /** Relieves every disk that is nearly full. Resolves to whether it freed space on the data disk. Never rejects. */
   maintain(): Promise<boolean> {
-    for (const holder of this.#options.holders()) void holder?.maintain?.()
+    this.#options.onCheck?.()
     const directories = this.#stocks().map(({ directory }) => directory)
     if (directories.length === 0) return Promise.resolve(false)
     for (const directory of directories) void this.#check(directory)
@@ -74,7 +58,7 @@ export class DiskSpaceOwner {
 
   /** What could be freed on a directory's disk. */
   async removableBytes(directory: string): Promise<number> {
-    return sumOf(await sizesOf(await this.#removableOn((await stat(directory)).dev)))
+    return sizeOf(await this.#removableOn((await stat(directory)).dev))
   }
 
   /** Frees space on a directory's disk. Resolves to undefined if the need is met, and otherwise to what is in the way. */
@@ -83,18 +67,15 @@ export class DiskSpaceOwner {
     const { dev } = await stat(directory)
     return this.#mutex.run(String(dev), async () => {
       const all = await this.#removableOn(dev)
-      const order = removalOrder(all, need)
-      const spared = all.flatMap((one) => (one.kind === 'trash' && !order.includes(one) ? one.id : []))
-      const sizes = await sizesOf(order)
-      const removableBytes = sumOf(sizes)
+      const removableBytes = sizeOf(all)
       const disk = await this.#measure(directory)
       const missing = missingFor(need, disk, this.#options.thresholds)
-      const room = { freeBytes: disk.bavail * disk.bsize, missingBytes: missing.bytes, removableBytes }
-      if (!canMeet(need, { ...room, hasSparedTrash: spared.length > 0 })) {
-        const purge = spared.length > 0 ? `, or delete data in the trash with skein volumes purge ${spared[0]}` : ''
-        return `free ${Math.ceil((missing.bytes - removableBytes) / 2 ** 20)} MiB on the disk of ${directory}${purge}`
-      }
-      await this.#free(directory, need, sparingOrder(order, sizes, missing.bytes), missing)
+      // A volume may use the margin above the eviction threshold.
+      const fits = need.kind === 'volume' && disk.bavail * disk.bsize + removableBytes >= need.bytes
+      // Nothing is removed for a need that would remain unmet.
+      if (removableBytes < missing.bytes && !fits)
+        return `free ${Math.ceil((missing.bytes - removableBytes) / 2 ** 20)} MiB on the disk of ${directory}`
+      await this.#free(all, directory, need)
       return undefined
     })
   }
@@ -104,13 +85,7 @@ export class DiskSpaceOwner {
     return this.#once(directory, async () => {
       if (isNothing(await this.#missing(directory, need))) return false
       const { dev } = await stat(directory)
-      const relieve = async (): Promise<boolean> => {
-        const all = removalOrder(await this.#removableOn(dev), need)
-        const order = all.some(isRecent)
-          ? reliefOrder(all, await sizesOf(all), await this.#measure(directory), this.#options.thresholds)
-          : all
-        return this.#free(directory, need, order, await this.#missing(directory, need))
-      }
+      const relieve = async (): Promise<boolean> => this.#free(await this.#removableOn(dev), directory, need)
       return this.#once(dev, () => this.#mutex.run(String(dev), relieve))
     })
   }
@@ -126,13 +101,11 @@ export class DiskSpaceOwner {
   }
 
   /** Returns whether anything was freed. */
-  async #free(directory: string, need: Need, order: readonly Removable[], initial: Amount): Promise<boolean> {
-    let [missing, hasFreed] = [initial, false]
+  async #free(order: readonly Removable[], directory: string, need: Need): Promise<boolean> {
+    let [missing, hasFreed] = [await this.#missing(directory, need), false]
     for (const one of order) {
       if (isNothing(missing)) break
-      // In a shortage, a volume that cannot be purged without quorum must not get pods evicted. Other needs can wait.
       const freed = await one.remove(missing).catch((error: unknown) => {
-        if (need.kind !== 'shortage') throw error
         this.#failed(error)
         return { bytes: 0, inodes: 0 }
       })
@@ -151,10 +124,8 @@ export class DiskSpaceOwner {
   #stocks(): { directory: string; removable: Removable[] }[] {
     return this.#options.holders().flatMap((holder) => {
       try {
-        const removable = (holder?.removable() ?? []).filter(
-          (one) => one.kind !== 'trash' || !this.#options.isAwaited(one),
-        )
-        return holder && removable.length > 0 ? { directory: holder.directory, removable } : []
+        const removable = holder.removable()
+        return removable.length > 0 ? { directory: holder.directory, removable } : []
       } catch (error) {
         this.#failed(error)
         return []
@@ -184,10 +155,4 @@ export class DiskSpaceOwner {
   }
 }
 
-async function sizesOf(all: readonly Removable[]): Promise<number[]> {
-  const sizes: number[] = []
-  for (const one of all) sizes.push(await one.sizeBytes())
-  return sizes
-}
-
-const sumOf = (sizes: readonly number[]): number => sizes.reduce((sum, size) => sum + size, 0)
+const sizeOf = (all: readonly Removable[]): number => all.reduce((sum, one) => sum + one.sizeBytes(), 0)

@@ -36,8 +36,8 @@ const patienceMs = 30_000
  * status update.
  */
 const endedPatienceMs = 2000
-/** Purging a large volume must not delay the reaction to low memory. */
-const trashPatienceMs = 2000
+/** Removing large images must not delay the reaction to low memory. */
+const removalPatienceMs = 2000
 
 export interface EvictionManagerOptions {
   parts: WorkerContext
@@ -117,7 +117,7 @@ export class EvictionManager {
   async #freeDiskSpace(): Promise<boolean> {
     const { diskSpace } = this.#options
     if (!diskSpace) return false
-    return within(trashPatienceMs, diskSpace.maintain(), () => new Error('still purging')).catch(() => true)
+    return within(removalPatienceMs, diskSpace.maintain(), () => new Error('still removing')).catch(() => true)
   }
 
   async #check(): Promise<void> {
@@ -147,7 +147,7 @@ export class EvictionManager {
         Promise.all(podWorkers.all().map((podWorker) => podWorker.reclaim())),
         Bun.sleep(endedPatienceMs),
       ])
-      // The images that a failover needs go only after the trash.
+      // The images that a failover needs go only after the other unused images.
       if (isFreeingSpace) return
       // On a full disk the runtime may fail even to remove an image.
       await images.collect({ isShort: true }).catch((error: unknown) => {

@@ -159,7 +159,7 @@ export class KeptLogs implements SpaceHolder {
       bytes += await this.#delete(filesToFree(await this.list(), missing.inodes, () => 1))
       return { bytes, inodes: Math.max(0, count - this.#files.size) }
     }
-    return this.#files.size > 0 ? [{ kind: 'logs', sizeBytes, remove }] : []
+    return this.#files.size > 0 ? [{ sizeBytes, remove }] : []
   }
 
   async #delete(files: readonly KeptFile[]): Promise<number> {

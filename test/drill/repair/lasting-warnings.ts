@@ -3,7 +3,7 @@ import type { Warning } from '../../../agent/framework/warning.ts'
 import type { World } from '../world/world.ts'
 
 /** The manual says that these stay for some time after their cause has ended. */
-const timed = ['data-repaired', 'newer-state-kept', 'runtime-repaired', 'trash-purged-early', 'workload-crash-loop']
+const timed = ['data-repaired', 'newer-state-kept', 'runtime-repaired', 'workload-crash-loop']
 
 /** The lab has one rendezvous server and no name server, and its servers share a few CPUs. */
 const ofTheLab = ['discovery-single-point', 'outside-dns', 'cpu-starved']

@@ -230,19 +230,3 @@ test('a PVC with a data source gets no empty volume', async () => {
   await provisioned()
   expect(readdirSync(disk).filter((name) => name.startsWith('pvc-'))).toHaveLength(1)
 })
-
-test('a deleted volume is awaited only by a Pending PVC of its former name', async () => {
-  const isAwaited = (id: string, name: string) =>
-    volumes.isAwaited({ id, claim: { namespace: 'shop', name }, ageMs: 0 })
-  const claims = client.resource(persistentvolumeclaims, 'shop')
-  const spec = { volumeName: 'old', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
-  await claims.create({ metadata: { name: 'data' }, spec })
-  await until('the PVC waits', () => isAwaited('old', 'data') && !isAwaited('older', 'data'))
-  expect([isAwaited('older', 'data'), isAwaited('old', 'other')]).toEqual([false, false])
-  await claims.patch('data', { status: { phase: 'Bound' } }, { type: 'merge' }, 'status')
-  await until('the PVC no longer waits', () => !isAwaited('old', 'data'))
-  await volumes.stop()
-  start()
-  expect(isAwaited('older', 'data')).toBe(true)
-  await until('the PVCs are known again', () => !isAwaited('older', 'data'))
-})

@@ -9,7 +9,6 @@ import type { PersistentVolume } from '../../../../api/schema/generated/types/co
 import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import { Reconciler } from '../../../framework/reconciler.ts'
 import type { Warning } from '../../../framework/warning.ts'
-import type { DeletedVolume } from '../../disk-space/policy.ts'
 import { wholeUnits } from '../../model/resources.ts'
 import { assertUsable, claimNodePath, recordedNodePaths } from './first-use.ts'
 import { type ClaimedFolder, folderWarnings, type VolumeFolder } from './folder-report.ts'
@@ -54,15 +53,6 @@ export class LocalVolumes {
     for (const provisioner of this.#provisioners.values()) provisioner.start()
     this.#volumes.addHandler({ added: () => this.#discovery.wake() })
     this.#discovery.wake()
-  }
-
-  /** Whether the successor of a deleted volume's PVC waits for it. The volume may also be a replicated one. */
-  isAwaited({ id, claim }: DeletedVolume): boolean {
-    const [provisioner] = this.#provisioners.values()
-    // A node that boots with a full disk does not know its PVCs yet.
-    if (!provisioner?.isSynced) return true
-    const successor = claim && provisioner.claims.get(`${claim.namespace}/${claim.name}`)
-    return successor?.spec?.volumeName === id && successor.status?.phase === 'Pending'
   }
 
   async stop(): Promise<void> {

@@ -114,10 +114,10 @@ export class LocalPathProvisioner {
   readonly #directory: string
   readonly #own: OwnDirectory
   readonly #log: Logger
-  readonly claims: Informer<PersistentVolumeClaim>
+  readonly #claims: Informer<PersistentVolumeClaim>
   readonly #volumes: Informer<PersistentVolume>
   readonly #queue: WorkQueue
-  isSynced = false
+  #isSynced = false
 
   constructor(
     client: Client,
@@ -133,18 +133,18 @@ export class LocalPathProvisioner {
     this.#own = new OwnDirectory(directory)
     this.#log = log
     this.#queue = createWorkQueue({ log, work: (key) => this.#work(key) })
-    this.claims = createInformer(client, persistentvolumeclaims, { log })
+    this.#claims = createInformer(client, persistentvolumeclaims, { log })
     this.#volumes = createInformer(client, persistentvolumes, { log })
   }
 
   start(): void {
     const claim = (object: PersistentVolumeClaim) => this.#queue.add(keyOf(object))
     const volume = (object: PersistentVolume) => this.#queue.add(volumePrefix + keyOf(object))
-    this.claims.addHandler({ added: claim, updated: (_, object) => claim(object) })
+    this.#claims.addHandler({ added: claim, updated: (_, object) => claim(object) })
     this.#volumes.addHandler({ added: volume, updated: (_, object) => volume(object) })
-    Promise.all([this.claims.synced(), this.#volumes.synced()]).then(
+    Promise.all([this.#claims.synced(), this.#volumes.synced()]).then(
       () => {
-        this.isSynced = true
+        this.#isSynced = true
       },
       // Stopped before that.
       () => {},
@@ -153,7 +153,7 @@ export class LocalPathProvisioner {
 
   /** The folders on the disk, and those that should be there. Empty until the PVs are known. */
   folders(): VolumeFolder[] {
-    if (!this.isSynced) return []
+    if (!this.#isSynced) return []
     const volumes = this.#volumes.list()
     // After a restore of the cluster, a PV may name the node that the volume had before a move.
     const elsewhere = new Set(
@@ -166,7 +166,7 @@ export class LocalPathProvisioner {
         .sort((a, b) => Number(this.#isOurs(a)) - Number(this.#isOurs(b)))
         .map((volume) => [this.#folderOf(volume), volume.metadata!.name]),
     )
-    const waiting = this.claims.list().filter((claim) => isForNode(claim, this.#nodeName))
+    const waiting = this.#claims.list().filter((claim) => isForNode(claim, this.#nodeName))
     const beingMade = new Set(waiting.map(({ metadata }) => `pvc-${metadata!.uid}`))
     const present = new Set(existsSync(this.#directory) ? readdirSync(this.#directory) : [])
     const found = [...present]
@@ -194,7 +194,7 @@ export class LocalPathProvisioner {
   }
 
   async stop(): Promise<void> {
-    this.claims.stop()
+    this.#claims.stop()
     this.#volumes.stop()
     await this.#queue.stop()
   }
@@ -205,7 +205,7 @@ export class LocalPathProvisioner {
   }
 
   async #provision(key: string): Promise<void> {
-    const claim = this.claims.get(key)
+    const claim = this.#claims.get(key)
     if (claim?.spec?.volumeName) await this.#unmarkKept(claim)
     if (!claim || !isForNode(claim, this.#nodeName)) return
     const name = claim.spec?.storageClassName

@@ -3,7 +3,6 @@
 import type { FolderOwner } from './folder-owner.ts'
 
 export const retentionMs = 7 * 24 * 3_600_000
-export const maxTrashedVolumes = 1000
 
 export interface VolumeOrigin {
   /** The name of the PV and of its folder. */
@@ -26,16 +25,7 @@ export interface TrashedVolume extends VolumeOrigin {
 
 export const purgeReasons = {
   expired: 'it was kept for 7 days',
-  'disk-pressure': 'its disk space is needed',
-  limit: `the trash holds at most ${maxTrashedVolumes} volumes`,
   command: 'an administrator purged it',
 }
 
 export type PurgeReason = keyof typeof purgeReasons
-
-/** Over the limit, the oldest volume of the namespace that has the most, so that one tenant does not displace the others. */
-export function excessVolume(oldestFirst: readonly TrashedVolume[]): TrashedVolume | undefined {
-  if (oldestFirst.length <= maxTrashedVolumes) return undefined
-  const groups = [...Map.groupBy(oldestFirst, ({ owner }) => owner?.namespace).values()]
-  return groups.sort((a, b) => b.length - a.length)[0]![0]
-}

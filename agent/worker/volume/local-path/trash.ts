@@ -7,19 +7,8 @@ import { Semaphore } from '../../../../mesh/concurrency/semaphore.ts'
 import type { Logger } from '../../../../mesh/logger/logger.ts'
 import { OwnDirectory } from '../../../../mesh/removal/own-directory.ts'
 import { AdminRefusal } from '../../../framework/admin-rpc.ts'
-import type { EarlyPurges } from '../../disk-space/early-purges.ts'
-import type { Removable, SpaceHolder } from '../../disk-space/owner.ts'
-import type { Amount } from '../../disk-space/policy.ts'
-import { diskUsage, inodesOf } from '../filesystem/disk-usage.ts'
 import { TrashDirectory, type TrashRecord } from './trash-directory.ts'
-import {
-  excessVolume,
-  type PurgeReason,
-  purgeReasons,
-  retentionMs,
-  type TrashedVolume,
-  type VolumeOrigin,
-} from './trash-policy.ts'
+import { type PurgeReason, purgeReasons, retentionMs, type TrashedVolume, type VolumeOrigin } from './trash-policy.ts'
 
 const expiryIntervalMs = 3_600_000
 
@@ -30,13 +19,12 @@ export interface TrashContext {
   events?: EventSink
   /** Absent for the default directory, which is always there. */
   isMounted?(): boolean
-  earlyPurges?: Pick<EarlyPurges, 'during'>
 }
 
 /** This node's deleted volumes. Their age is the time for which the node has run since, so a wrong date expires nothing. */
-export class VolumeTrash implements SpaceHolder {
+export class VolumeTrash {
   /** Since the start. */
-  readonly purgedCounts: Record<PurgeReason, number> = { expired: 0, 'disk-pressure': 0, limit: 0, command: 0 }
+  readonly purgedCounts: Record<PurgeReason, number> = { expired: 0, command: 0 }
   readonly #storage: OwnDirectory
   readonly #disk: TrashDirectory
   readonly #lock = new Semaphore(1)
@@ -45,7 +33,6 @@ export class VolumeTrash implements SpaceHolder {
   /** The uptime counter minus the monotonic clock. It is kept when the records are read again. */
   #offsetMs: number | undefined
   #nextExpiryMs = Number.NEGATIVE_INFINITY
-  readonly #sizes = new WeakMap<TrashRecord, Promise<number | undefined>>()
 
   /** @param directory contains the volumes' folders */
   constructor(
@@ -88,7 +75,7 @@ export class VolumeTrash implements SpaceHolder {
     return record
   }
 
-  /** Moves a volume's folder into the trash durably. A link or an empty folder is just removed. */
+  /** Moves a volume's folder into the trash durably. A link or an empty folder is just removed. On a full disk, it rejects and the folder stays. */
   add(origin: VolumeOrigin): Promise<void> {
     return this.#change(async () => {
       this.assertMounted()
@@ -102,17 +89,13 @@ export class VolumeTrash implements SpaceHolder {
         )
       )
         return
-      while (!(await this.#addIfRoom(origin))) {
-        const [oldest] = this.list()
-        if (!oldest) {
-          return this.#remove({ ...origin, id: origin.volume, ageMs: 0 }, 'disk-pressure', () =>
-            this.#storage.remove(folder),
-          )
-        }
-        await this.#purge(oldest.id, 'disk-pressure')
-      }
-      const excess = excessVolume(this.list())
-      if (excess) await this.#purge(excess.id, 'limit')
+      const deletedAt = new Date(this.context.clock.nowMs()).toISOString()
+      const record = { ...origin, deletedAt, uptimeMs: this.#uptimeMs }
+      const id = await this.#disk.add(record).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error
+        throw new Error(`the disk is too full to move ${folder} to the trash: free some space, or delete that folder`)
+      })
+      this.#state.records.set(id, record)
     })
   }
 
@@ -140,18 +123,6 @@ export class VolumeTrash implements SpaceHolder {
     if (nowMs < this.#nextExpiryMs || this.#isAbsent) return
     this.#nextExpiryMs = nowMs + expiryIntervalMs
     await this.#change(() => this.#expire()).catch(this.#failed)
-  }
-
-  removable(): Removable[] {
-    if (this.#isAbsent) return []
-    return [...this.#state.records].map(([id, record]) => ({
-      kind: 'trash',
-      id,
-      claim: record.owner,
-      ageMs: this.#uptimeMs - record.uptimeMs,
-      sizeBytes: async () => (await this.#bytesOf(id, record)) ?? 0,
-      remove: (missing) => this.#change(() => this.#giveWay(id, record, missing)),
-    }))
   }
 
   readonly #failed = (error: unknown): false => {
@@ -183,42 +154,6 @@ export class VolumeTrash implements SpaceHolder {
     )
   }
 
-  async #addIfRoom(origin: VolumeOrigin): Promise<boolean> {
-    const record = {
-      ...origin,
-      deletedAt: new Date(this.context.clock.nowMs()).toISOString(),
-      uptimeMs: this.#uptimeMs,
-    }
-    try {
-      this.#state.records.set(await this.#disk.add(record), record)
-      return true
-    } catch (error) {
-      if (['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')) return false
-      throw error
-    }
-  }
-
-  /** Measured once, because nothing writes to the trash. */
-  #bytesOf(id: string, record: TrashRecord): Promise<number | undefined> {
-    if (!this.#sizes.has(record))
-      this.#sizes.set(
-        record,
-        diskUsage(this.#disk.dataOf(id)).catch(() => undefined),
-      )
-    return this.#sizes.get(record)!
-  }
-
-  async #giveWay(id: string, record: TrashRecord, missing: Amount): Promise<Amount> {
-    // It may have been restored meanwhile, and even deleted again.
-    if (this.#state.records.get(id)?.uptimeMs !== record.uptimeMs) return { bytes: 0, inodes: 0 }
-    const data = this.#disk.dataOf(id)
-    // An unreadable volume counts as enough.
-    const bytes = await diskUsage(data, (sum) => sum >= missing.bytes).catch(() => missing.bytes)
-    const inodes = await diskUsage(data, (sum) => sum >= missing.inodes, inodesOf).catch(() => missing.inodes)
-    await this.#purge(id, 'disk-pressure')
-    return { bytes, inodes }
-  }
-
   async #expire(): Promise<void> {
     for (const id of this.#disk.incomplete()) await this.#disk.remove(id).catch(this.#failed)
     for (const { id, remainingMs } of this.list()) if (remainingMs === 0) await this.#purge(id, 'expired')
@@ -226,24 +161,16 @@ export class VolumeTrash implements SpaceHolder {
   }
 
   async #purge(id: string, reason: PurgeReason): Promise<void> {
-    const record = this.get(id)
+    const { volume, owner } = this.get(id)
+    const { nodeName, log, events } = this.context
     this.#state.records.delete(id)
-    await this.#remove({ ...record, id, ageMs: this.#uptimeMs - record.uptimeMs }, reason, () => this.#disk.remove(id))
-  }
-
-  async #remove(
-    { volume, owner, id, ageMs }: VolumeOrigin & { id: string; ageMs: number },
-    reason: PurgeReason,
-    remove: () => Promise<void>,
-  ): Promise<void> {
-    const { nodeName, log, events, earlyPurges } = this.context
-    await (earlyPurges && reason !== 'command' ? earlyPurges.during({ id, claim: owner, ageMs }, remove) : remove())
+    await this.#disk.remove(id)
     this.purgedCounts[reason]++
     log.info('deleted volume purged', { volume, reason })
     const claim = owner ? ` of PVC ${owner.namespace}/${owner.name}` : ''
     events?.record({
       object: { apiVersion: 'v1', kind: 'Node', metadata: { name: nodeName, uid: nodeName } },
-      type: reason === 'expired' || reason === 'command' ? 'Normal' : 'Warning',
+      type: 'Normal',
       reason: 'VolumePurged',
       message: `The deleted volume ${volume}${claim} was removed permanently, because ${purgeReasons[reason]}`,
       component: 'local-path',

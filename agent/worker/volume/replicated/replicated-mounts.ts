@@ -1,7 +1,6 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { PersistentVolume, Pod } from '../../../../api/schema/generated/types/core-v1.ts'
-import type { SpaceHolder } from '../../disk-space/owner.ts'
 import { mount, mountFlags, mountsBelow, mountTableVersion, unmount } from '../../host/mount.ts'
 import { SetupError } from '../driver/setup-error.ts'
 import type { VolumePath, VolumeUsage } from '../driver/volume-path.ts'
@@ -13,8 +12,8 @@ export interface VolumeProvider {
   pathOf(volume: string): string
   usageOf(volume: string): Promise<VolumeUsage | undefined>
   usersChanged(volume: string): void
-  /** The images of deleted volumes. */
-  trash?: SpaceHolder
+  /** Called whenever the node measures its disks. */
+  checkRoom?(): void
   /** Takes no more volumes over. Resolves when the site's other servers are stopping too, or after this time. Pods keep running. */
   linger(limitMs: number): Promise<void>
   /**

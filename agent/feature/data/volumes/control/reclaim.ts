@@ -96,7 +96,7 @@ async function release(
     const trashed = { ...status, trashedAt: timestamp(view.context.clock.nowMs()) }
     const skipsTrash = isScratch(persistent) && !purgeObstacle(volume, view.volumes.list())
     await writeState(writer, volume, skipsTrash ? { ...trashed, purged: true } : trashed)
-    const message = 'The data stays in the trash for up to 7 days: see skein volumes undelete'
+    const message = 'The data stays in the trash for 7 days: see skein volumes undelete'
     if (!skipsTrash) writer.event(volume, 'Normal', 'Trashed', message)
   }
   if (isDeleting(persistent)) {

@@ -38,16 +38,6 @@ test.each([false, true])(
   },
 )
 
-test('the copy of a deleted volume gets its last write', async () => {
-  await scene.create('v', { policy: { everySeconds: 3600 } })
-  await s2.untilFirstCopy()
-  writeFileSync(s1.path('word'), 'last')
-  scene.change({ ...scene.state(), trashedAt: new Date().toISOString() })
-  await scene.until('the primary is shelved', () => s1.image().record.isShelved === true)
-  await s2.image().mount()
-  expect(await s2.read('', 'word')).toContain('last')
-})
-
 test('a primary that returns after a failover keeps what it wrote, and catches up incrementally', async () => {
   await scene.create()
   writeFileSync(s1.path('bulk'), randomBytes(1e6))

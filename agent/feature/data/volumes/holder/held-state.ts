@@ -54,8 +54,6 @@ export abstract class HeldState implements HeldVolume {
   isMissing = false
   /** See start-check.ts. */
   isWaiting = false
-  /** The image is about to give way, so no other node may rely on it. See disk-pressure.ts. */
-  isGivingWay = false
   failedMounts = 0
   populating: AbortController | undefined
   readonly #mutex = new KeyedMutex()

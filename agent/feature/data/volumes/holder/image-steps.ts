@@ -5,7 +5,7 @@ import { withRetiring } from '../decision/primary-change.ts'
 import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
 import { hasSuccessor, isFullyHeld } from './decisions.ts'
-import { makeRoom } from './disk-pressure.ts'
+import { makeRoom } from './growth.ts'
 import type { HeldState } from './held-state.ts'
 
 const mountAttempts = 3

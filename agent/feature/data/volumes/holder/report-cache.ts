@@ -29,7 +29,7 @@ export class ReportCache {
     return this.#build()
   }
 
-  /** Empty if this node neither has an image nor has failed to get one, or if its image is giving way. */
+  /** Empty if this node neither has an image nor has failed to get one. */
   async fresh(): Promise<HolderReport[]> {
     this.#expiresMs = performance.now() + maxAgeMs
     this.#fault = this.held.record && this.held.image.fault()
@@ -56,7 +56,7 @@ export class ReportCache {
   #build(): HolderReport[] {
     const { name, parts, record, role, isMissing, isWaiting } = this.held
     const error = (record && this.#fault) ?? this.error()
-    if ((!record && !error) || (this.held.isGivingWay && !this.held.stored.status.purged)) return []
+    if (!record && !error) return []
     const { claim } = this.held.volume.spec
     const unstoredLoss = unstoredLossOf(this.held.stored.status, record)
     return [

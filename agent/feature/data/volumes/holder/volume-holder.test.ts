@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
+import { output } from '../../../../../test/lab/command.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
+import { imageFileIn } from '../image/image-file.ts'
 import { loopsBelow } from '../image/loop.ts'
 import { publishedFreeBytes } from './decisions.ts'
 import type { BlockLayer } from './plugin.ts'
@@ -112,75 +114,19 @@ test('copies grow first, and the image outlives its Volume until it is purged', 
   expect(scene.images.list()).toEqual([])
 })
 
-test('disk pressure purges only a volume that the cluster still has in the trash', async () => {
-  const drop = () => scene.giveWay()
-  await runWith({ populated: false })
-  expect(await drop()).toBe(false)
-  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
-  scene.hasQuorum = false
-  expect(String(await failureOf(drop()))).toContain('no quorum')
-  scene.hasQuorum = true
-  scene.others.b = { capacityBytes: 0 }
-  expect([await drop(), scene.state.purged, scene.images.list()]).toEqual([true, true, []])
-  expect(scene.earlyPurges).toEqual(['v'])
-})
-
-test.each([
-  ['has a copy', { b: { newest } }],
-  ['does not respond', {}],
-])("a primary's full disk leaves the volume in the trash if another node %s", async (_, others) => {
-  await runWith({ populated: false })
-  scene.others = others
-  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
-  expect([await scene.giveWay(), scene.state.purged]).toEqual([true, undefined])
-  expect([(await runWith({}))?.missing, scene.images.list()]).toEqual([true, []])
-})
-
-test('the last copy that gives way purges the volume', async () => {
-  await runWith({ primary: 'b', copies: ['a'] })
-  scene.others.b = { capacityBytes: 0 }
-  await runWith({ ...scene.state, trashedAt: '2030-01-01T00:00:00Z' })
-  expect([await scene.giveWay(), scene.state.purged]).toEqual([true, true])
-})
-
-test('an image that is giving way is not reported to another full node, and an undelete saves it', async () => {
-  await runWith({ populated: false })
-  scene.others.b = { newest }
-  await runWith({ trashedAt: '2030-01-01T00:00:00Z' })
-  let reported: unknown
-  scene.whileAsking = async () => {
-    scene.whileAsking = undefined
-    reported = await scene.node.reports('v')
-    // The holder's watch has not delivered this yet.
-    const { trashedAt: _, ...status } = scene.state
-    scene.volume = { ...scene.volume!, metadata: { name: 'v', resourceVersion: '1000' }, status }
-  }
-  expect([await scene.giveWay(), reported]).toEqual([false, []])
-  expect(await scene.node.reports('v')).toHaveLength(1)
-})
-
-test('a copy does not rely on a primary that reports its image as missing', async () => {
-  await runWith({ primary: 'b', copies: ['a'] })
-  await runWith({ ...scene.state, trashedAt: '2030-01-01T00:00:00Z' })
-  scene.others.b = { capacityBytes: 0, missing: true, error: 'the data is missing' }
-  const { trashedAt: _, ...status } = scene.state
-  scene.volume = { ...scene.volume!, metadata: { name: 'v', resourceVersion: '1000' }, status }
-  expect(await scene.giveWay()).toBe(false)
-})
-
-test('a volume in the trash keeps only its data, and returns whole once it has its reservation', async () => {
+test('a volume in the trash is closed, and returns whole once it has its reservation', async () => {
   const [trashedAt, orders] = ['2030-01-01T00:00:00Z', randomBytes(2 ** 18)]
   await runWith({ populated: false })
   writeFileSync(`${mountPath()}/orders`, orders)
-  writeFileSync(`${mountPath()}/deleted`, orders, { flush: true })
-  rmSync(`${mountPath()}/deleted`)
   const { fileBytes } = await image().diskUsage()
   await runWith({ ...scene.state, trashedAt })
   await scene.restart()
   await scene.run()
   expect([image().isMounted, loopsBelow(image().directory)]).toEqual([false, []])
-  expect((await image().diskUsage()).allocatedBytes).toBeLessThan(fileBytes / 8)
 
+  // As release 0.6.0 leaves it.
+  await image().note({ isShelved: true })
+  await output(['fallocate', '--dig-holes', imageFileIn(image().directory)])
   scene.diskRemedy = 'free some'
   await runWith({})
   expect(mountPath).toThrow('MiB of disk space: free some')
@@ -191,11 +137,11 @@ test('a volume in the trash keeps only its data, and returns whole once it has i
   expect((await image().diskUsage()).allocatedBytes).toBeGreaterThanOrEqual(fileBytes)
 })
 
-test('a volume in the trash stays mounted, and does not give way, while a pod, a snapshot or a clone needs it', async () => {
+test('a volume in the trash stays mounted while a pod, a snapshot or a clone needs it', async () => {
   const trashedAt = '2030-01-01T00:00:00Z'
   const isKept = async (state: object = {}) => {
     await runWith({ trashedAt, capacityBytes: 2 ** 20, ...state })
-    return image().isMounted && !(await scene.giveWay())
+    return image().isMounted
   }
   await runWith({ populated: false })
   scene.hasPod = true
@@ -205,9 +151,6 @@ test('a volume in the trash stays mounted, and does not give way, while a pod, a
   expect(await isKept()).toBe(false)
   scene.otherVolumes = [{ spec: { source: { kind: 'clone', volume: 'v' } }, status: {} } as ReplicatedVolume]
   expect(await isKept()).toBe(true)
-  // The holder has not noticed yet that the clone has gone. Its unused space is enough.
-  scene.otherVolumes = []
-  expect([await scene.giveWay(2 ** 20), image().isMounted]).toEqual([false, false])
 })
 
 test('the published room ignores small changes, and never exceeds the real room', () => {

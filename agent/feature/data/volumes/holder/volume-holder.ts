@@ -4,8 +4,6 @@ import { newestOf } from '../../../../control/volume-state/ownership.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import { mountRefusal, withDiskEpoch } from './decisions.ts'
-import { belongsOnShelf, endMirror, isMirrorExpired, shelve } from './disk-pressure.ts'
-import { shelfDelayMs } from './final-copy.ts'
 import { allocate, applySize, reserve } from './growth.ts'
 import { HeldState } from './held-state.ts'
 import { follow, provideImage, retire } from './image-steps.ts'
@@ -16,6 +14,7 @@ import type { HolderReport } from './report.ts'
 import { ReportCache } from './report-cache.ts'
 import { correctRestoredVolume, isWronglyTrashed, logNote, mayBeRolledBack, timelineNote } from './restored-cluster.ts'
 import { checkFollower } from './start-check.ts'
+import { closeInTrash, restsInTrash } from './trash.ts'
 
 /** The first failures are often a wait for another node, and get no event. */
 const quietFailures = 3
@@ -27,6 +26,7 @@ export class VolumeHolder extends HeldState {
   readonly #asPrimary = new PrimaryMode(this)
   #failures = 0
   #wasMountable = false
+  #isClosedInTrash = false
   /** For steps that wait for another node, which does not announce its progress. */
   readonly #waiting = new Backoff({ firstMs: 500, maxMs: 300_000, factor: 1.5 })
   readonly #reconciler = new Reconciler({
@@ -93,7 +93,6 @@ export class VolumeHolder extends HeldState {
   }
 
   async #run(): Promise<Requeue> {
-    const { stored } = this
     const errors: unknown[] = []
     const delays: number[] = []
     /** A failed step does not hold up the others: a volume that cannot grow is still mounted and copied. */
@@ -108,15 +107,11 @@ export class VolumeHolder extends HeldState {
         return false
       }
     }
-    if (!this.stored.status.purged) {
-      const staysShelved = this.record?.isShelved && belongsOnShelf(this)
-      if (!staysShelved) await this.#steps(attempt)
-      // Only after a run in which the steps have seen this state, and have succeeded.
-      const isSettled = errors.length === 0 && this.stored === stored
-      if (isSettled && belongsOnShelf(this)) await attempt(() => shelfDelayMs(this) ?? shelve(this))
-      else if (isSettled && isMirrorExpired(this)) await attempt(() => endMirror(this))
-    } else if (this.record || this.parts.images.unreadable.has(this.name))
-      await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
+    if (this.stored.status.purged) {
+      if (this.record || this.parts.images.unreadable.has(this.name))
+        await this.giveUp(isWronglyTrashed(this, this.stored.status) ? 'setAside' : 'remove')
+    } else if (restsInTrash(this)) await attempt(async () => (this.#isClosedInTrash ||= await closeInTrash(this)))
+    else await this.#steps(attempt)
     this.reports.expire()
     if (errors.length > 0) {
       if (delays.length > 0) this.#reconciler.wakeAfter(Math.min(...delays))
@@ -128,6 +123,7 @@ export class VolumeHolder extends HeldState {
   }
 
   async #steps(attempt: (step: () => unknown) => Promise<boolean>): Promise<void> {
+    this.#isClosedInTrash = false
     this.startHooks()
     let epoch: number | undefined
     let isUp = await attempt(async () => {

@@ -16,7 +16,6 @@ import { type FilesystemPrograms, unpackFilesystemPrograms } from '../../../../p
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
 import { usageOf } from '../decision/holder-report.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
-import { trashedImages } from '../holder/disk-pressure.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
@@ -169,18 +168,13 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
 }
 
 function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoom: () => void): VolumeProvider {
-  const { directory, replicatedUsers } = context.node
   return {
     pathOf: (name) => own.mountPath(name),
     usersChanged: (name) => own.holders.get(name)?.wake(),
     async usageOf(name) {
       return usageOf((await own.reports(name))[0])
     },
-    trash: replicatedUsers.diskSpace && {
-      directory: directory.volumeImages,
-      removable: () => trashedImages(own.holders.values(), replicatedUsers.diskSpace!.earlyPurges),
-      maintain: checkRoom,
-    },
+    checkRoom,
     linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
     untilDrained: (pod) => untilDrained(context, pod),

@@ -41,7 +41,7 @@ test('a restored cluster does not purge a volume that was undeleted later', asyn
   const trashedAt = '2020-01-01T00:00:00Z'
   scene.hasQuorum = false
   await scene.restore({ trashedAt })
-  expect(await scene.giveWay()).toBe(false)
+  expect(image().isMounted).toBe(true)
   scene.hasQuorum = true
   await scene.run()
   expect(Object.keys(scene.state)).not.toContain('trashedAt')

@@ -115,7 +115,7 @@ function fullDisks({ symptoms, acknowledged }: Observation): Cause[] {
     kind: 'disk-full',
     title: `the disk of ${node} is nearly full`,
     remedy:
-      'free some space. Unused images are safe to remove (see skein images list), but a volume may hold the only copy of its data',
+      'free some space. Unused images are safe to remove (see skein images list), but a volume may hold the only copy of its data. Deleted volumes keep their space until skein volumes purge',
     nodes: [node],
     failed: [node],
     signs,

@@ -2,7 +2,6 @@ import type { ReplicatedVolume, VolumeSpec, VolumeState } from '../../../../../.
 import { silentLogger } from '../../../../../../mesh/logger/logger.ts'
 import type { ImageStore } from '../../image/image.ts'
 import { type RealImages, realImages } from '../../image/test/real-images.ts'
-import { trashedImages } from '../disk-pressure.ts'
 import type { HolderParts } from '../held-state.ts'
 import { NodeHolders } from '../node-holders.ts'
 import type { VolumeHooks } from '../plugin.ts'
@@ -16,13 +15,10 @@ export class HolderScene {
   hooks: VolumeHooks = {}
   /** The answers of other nodes. The rest are unreachable. */
   others: Record<string, Partial<HolderReport>> = {}
-  /** Runs while another node is being asked. */
-  whileAsking: (() => unknown) | undefined
   /** All Volumes of the cluster but `v`. */
   otherVolumes: ReplicatedVolume[] = []
   /** Why the disk has no room. */
   diskRemedy: string | undefined
-  earlyPurges: string[] = []
   givenUp: string[] = []
   formerMembers: string[] = []
   images!: ImageStore
@@ -61,18 +57,6 @@ export class HolderScene {
     return (await this.node.reports('v'))[0]
   }
 
-  /** Purges the image as a full disk would. Returns whether it gave way. */
-  async giveWay(bytes = Infinity): Promise<boolean> {
-    const [image] = trashedImages(this.node.holders.values(), {
-      during: ({ id }, purge) => {
-        this.earlyPurges.push(id)
-        return purge()
-      },
-    })
-    await image?.remove({ bytes, inodes: 0 })
-    return !this.images.get('v')
-  }
-
   async restart(): Promise<void> {
     await this.node?.stop()
     this.images = await this.disk.reopen()
@@ -96,7 +80,6 @@ export class HolderScene {
 
   #parts(): HolderParts {
     const ask = async (node: string): Promise<HolderReport[]> => {
-      await this.whileAsking?.()
       if (!this.others[node]) throw new Error('unreachable')
       return [
         {

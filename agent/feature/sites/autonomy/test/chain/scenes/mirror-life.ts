@@ -49,6 +49,9 @@ const expectGrown = (shop: Shop): Promise<void> =>
       ),
   )
 
+const expectClosed = (shop: Shop): Promise<void> =>
+  expectWithin(shop, 40, 'both images are closed', () => shop.servers.every(({ mirror }) => !mirror.status))
+
 async function trash(shop: Shop): Promise<void> {
   await shop.admin.resource(shop.workloads, namespace).delete('db')
   await shop.admin.resource(refs.persistentvolumeclaims, namespace).delete('data')
@@ -146,16 +149,15 @@ export const mirrorLife: Record<string, History> = {
   ),
   undelete: mirrorHistory(async ({ shop }) => {
     await trash(shop)
-    await shop.wait(40)
-    if (shop.volume!.status.mirror?.state !== 'current') shop.world.fail('a mirror lasts through the first day', '')
+    await expectClosed(shop)
+    if (shop.volume!.status.mirror?.state !== 'current') shop.world.fail('a mirror stays current in the trash', '')
     await undelete(shop)
   }),
-  'undelete-after-a-day': mirrorHistory(async ({ shop, primary, seed }) => {
-    await trash(shop)
+  'undelete-after-a-power-cut': mirrorHistory(async ({ shop, seed }) => {
     cutAtStep(shop, seed % 12)
-    await changeState(shop, (state) => ({ ...state, trashAge: { trashedAt: state.trashedAt!, seconds: 86_400 } }))
-    await expectWithin(shop, 90, "the primary's image is shelved", () => primary.images.own!.record.isShelved)
-    if (shop.volume!.status.mirror?.state === 'current') shop.world.fail('a plain image has no current mirror', '')
+    await trash(shop)
+    await shop.wait(90)
+    await expectClosed(shop)
     await undelete(shop)
   }),
   purge: {
