@@ -46,6 +46,7 @@ test('a node that is cut off continues its scheduled volume backups, and records
     return times.split(' ').filter((time) => Date.parse(time) > cutMs).length === 2
   }
   await until('the office knows of the backups', recorded, 200_000)
-  await shop.ask('volumes', 'backup', 'default/folder')
-  expect(stored('folder')).toBeLessThanOrEqual(Math.max(1, before))
+  // The first backup stays for a day while the schedule is off.
+  await shop.ask('backup', 'take')
+  await until('the surplus is removed', () => stored('folder') <= Math.max(1, before) + 1)
 }, 600_000)

@@ -5,6 +5,7 @@
 import { finalName, type StoredFile } from '../destination/destination.ts'
 import { followsChange, type Marks, type StoredSnapshot, snapshotsAmong, takenMsOf } from './name.ts'
 import type { SnapshotInventory } from './peer-rpc.ts'
+import { retained } from './retention.ts'
 import type { Schedule } from './settings.ts'
 
 /** The node that takes a snapshot, and two others. */
@@ -43,7 +44,7 @@ function outdatedChanges(nowMs: number, snapshots: readonly StoredSnapshot[]): S
 
 /** The snapshots to keep that count towards `keep`, out of those on all nodes, newest first. */
 export function wanted({ all, schedule, nowMs }: PlanInput): StoredSnapshot[] {
-  return counted(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))).slice(0, schedule.keep)
+  return retained(counted(nowMs, snapshotsAmong(all.flatMap(({ own }) => own))), schedule, nowMs)
 }
 
 /** Also those that followed a change. */
@@ -123,11 +124,11 @@ export function leftOver(situation: PlanInput, self: SnapshotInventory): string[
   return self.own.filter(({ takenMs }) => takenMs < oldestMs).map(({ name }) => name)
 }
 
-/** This cluster's snapshots in a folder or bucket, except the newest `keep`. Other files are never included. */
-export function surplus(files: readonly StoredFile[], mark: Marks, keep: number, nowMs: number): string[] {
-  return counted(nowMs, snapshotsAmong(files, mark))
-    .slice(keep)
-    .map(({ name }) => name)
+/** The snapshots that the schedule does not retain. */
+export function surplus(snapshots: readonly StoredSnapshot[], schedule: Schedule, nowMs: number): StoredSnapshot[] {
+  const all = counted(nowMs, snapshots)
+  const kept = retained(all, schedule, nowMs)
+  return all.filter((one) => !kept.includes(one))
 }
 
 /** This cluster's files that can go whatever `keep` is: outdated snapshots of changes, and partial files older than the newest snapshot. */

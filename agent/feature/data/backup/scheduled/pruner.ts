@@ -1,10 +1,11 @@
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import type { Destination } from '../destination/destination.ts'
 import { followsChange, type StoredSnapshot } from './name.ts'
+import { periodic, replaceable } from './retention.ts'
 
 /**
- * Removes old snapshots from one folder or destination, at most one for each snapshot that was added. The number of snapshots
- * there never falls automatically, so a `keep` that is wrong (restored from an older snapshot, or mistyped) cannot wipe them out.
+ * Removes old snapshots from one folder or destination, at most one of each kind for each snapshot that was added.
+ * A `keep` that is wrong (restored from an older snapshot, or mistyped) therefore cannot wipe them out.
  * A restart forgets what is due, which leaves one snapshot too many.
  */
 export class Pruner {
@@ -24,9 +25,10 @@ export class Pruner {
   }
 
   /** Notes that one snapshot was added to `before` (newest first), which allows the oldest to go. */
-  added(before: readonly StoredSnapshot[]): void {
-    const oldest = before.findLast((snapshot) => !this.#replaced.has(snapshot.name) && !followsChange(snapshot))
-    if (oldest !== undefined) this.#replaced.add(oldest.name)
+  added(before: readonly StoredSnapshot[], everyMs: number | undefined): void {
+    const all = before.filter((snapshot) => !followsChange(snapshot))
+    const left = all.filter(({ name }) => !this.#replaced.has(name))
+    for (const { name } of replaceable(left, periodic(all, everyMs))) this.#replaced.add(name)
   }
 
   /** Removes the snapshots in `surplus` that a new one has replaced. */

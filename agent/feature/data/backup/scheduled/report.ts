@@ -5,7 +5,7 @@ import type { Warning } from '../../../../framework/warning.ts'
 import type { Listed, Listing } from '../shared/snapshots.ts'
 import { snapshotsAmong } from './name.ts'
 import type { SnapshotInventory } from './peer-rpc.ts'
-import { copiesWanted, counted, holdersOf, hourMs, type PlanInput, wanted } from './plan.ts'
+import { copiesWanted, holdersOf, hourMs, type PlanInput, surplus as surplusOf, wanted } from './plan.ts'
 import { snapshotCopiesMissing, snapshotOverdue } from './warnings.ts'
 
 /** In `skein status`; times are ISO. */
@@ -15,7 +15,7 @@ export interface SnapshotStatus {
   newest?: Listed
   /** When a trial restore last passed. */
   checked?: string
-  /** How many more snapshots than `keep` the fullest node or destination holds; absent when none holds more. */
+  /** How many snapshots the fullest node or destination holds beyond the retention; absent when none holds any. */
   surplus?: number
 }
 
@@ -52,9 +52,11 @@ export function statusOf(situation: PlanInput): SnapshotStatus {
   const [newest] = wanted(situation)
   const checkedMs = Math.max(...situation.all.map(({ checkedMs = 0 }) => checkedMs))
   const counts = situation.all.flatMap(({ own, destinations }) =>
-    [own, ...destinations.map(({ snapshots }) => snapshots)].map((held) => counted(situation.nowMs, held).length),
+    [own, ...destinations.map(({ snapshots }) => snapshots)].map(
+      (held) => surplusOf(held, situation.schedule, situation.nowMs).length,
+    ),
   )
-  const surplus = Math.max(...counts) - situation.schedule.keep
+  const surplus = Math.max(...counts)
   return {
     surplus: surplus > 0 ? surplus : undefined,
     everyMs: situation.schedule.everyMs,

@@ -24,14 +24,16 @@ import {
   takenMsOf,
 } from './name.ts'
 import type { DestinationState, SnapshotInventory } from './peer-rpc.ts'
-import { abandoned, surplus, upTo } from './plan.ts'
+import { abandoned, counted, surplus, upTo } from './plan.ts'
 import { Pruner } from './pruner.ts'
+import type { Schedule } from './settings.ts'
 import { type TestRestore, testRestore } from './test-restore.ts'
 
 export interface SnapshotRepositoryOptions extends SnapshotSources {
   /** This node's snapshot folder, which is created with its first snapshot. */
   folder: string
   credentialsFile?: string
+  schedule?(): Schedule
   /** Wraps each visit to an SFTP or S3 server, so that its traffic is attributed. */
   runTransfer?: RunTransfer
   clock: Clock
@@ -132,7 +134,7 @@ export class SnapshotRepository {
 
   /** Allows this node's oldest snapshot to be pruned for a new one on other nodes, unless a pruning is already due. */
   async addedElsewhere(): Promise<void> {
-    if (!this.#ownPruner.isDue) this.#ownPruner.added(await this.#current())
+    if (!this.#ownPruner.isDue) this.#ownPruner.added(await this.#current(), this.#everyMs)
   }
 
   /** Removes from this node's folder what new snapshots have replaced, if it exceeds `keep` or is `leftOver`. */
@@ -146,11 +148,15 @@ export class SnapshotRepository {
 
   /** Removes everything that exceeds `keep`, here and in each destination. Failures are reported in `holdings`. */
   async pruneAll(keep: number, leftOver: readonly string[]): Promise<void> {
-    const names = new Set([...this.#surplus(await this.#files(), keep), ...leftOver])
+    const beyondKeep = (files: readonly StoredFile[]): string[] =>
+      counted(this.#options.clock.nowMs(), snapshotsAmong(files, this.#marks))
+        .slice(keep)
+        .map(({ name }) => name)
+    const names = new Set([...beyondKeep(await this.#files()), ...leftOver])
     await this.#ownPruner.remove(this.#folder, [...names], keep)
     for (const address of this.#destinations) {
       const pruner = this.#prunerOf(address)
-      const prune = async (from: Destination) => pruner.remove(from, this.#surplus(await from.list(), keep), keep)
+      const prune = async (from: Destination) => pruner.remove(from, beyondKeep(await from.list()), keep)
       this.#outside.set(address.text, await this.#visit(address, prune))
     }
   }
@@ -229,7 +235,7 @@ export class SnapshotRepository {
     await createPrivateDirectory(this.#options.folder)
     const before = await this.#current()
     await this.#folder.write(name, file)
-    if (this.#replacesAnother(name)) this.#ownPruner.added(before)
+    if (this.#replacesAnother(name)) this.#ownPruner.added(before, this.#everyMs)
   }
 
   async #fill(destination: Destination, own: readonly StoredSnapshot[], keep: number, pruner: Pruner): Promise<void> {
@@ -240,12 +246,17 @@ export class SnapshotRepository {
       const copy = there.find((file) => file.name === name)
       if (copy?.sizeBytes === sizeBytes || tooOld.includes(name)) continue
       await destination.write(name, this.#proven(name, this.#folder.read(name)))
-      if (copy === undefined && this.#replacesAnother(name)) pruner.added(there)
+      if (copy === undefined && this.#replacesAnother(name)) pruner.added(there, this.#everyMs)
     }
   }
 
   #surplus(files: readonly StoredFile[], keep: number): string[] {
-    return surplus(files, this.#marks, keep, this.#options.clock.nowMs())
+    const schedule = { keep, everyMs: this.#everyMs }
+    return surplus(snapshotsAmong(files, this.#marks), schedule, this.#options.clock.nowMs()).map(({ name }) => name)
+  }
+
+  get #everyMs(): number | undefined {
+    return this.#options.schedule?.().everyMs
   }
 
   /** Lists a destination for a waiting user. An earlier write error is kept even if the listing succeeds. */

@@ -112,7 +112,7 @@ test('a restore that brings back a smaller keep adds a snapshot at once and remo
   await after(1)
   const all = [...first, expect.any(String)]
   expect(held()).toEqual([all, all])
-  expect(last.status.snapshots?.surplus).toBe(4)
+  expect(last.status.snapshots?.surplus).toBe(3)
 
   await after(24)
   const rotated = [...all.slice(1), expect.any(String)]
@@ -158,6 +158,20 @@ test('snapshots after changes are restored first, but neither displace nor delay
   for (let day = 0; day < 3; day++) await after(24)
   expect(held().map((names) => names.length)).toEqual([3, 3])
   expect(held().join()).not.toContain('change')
+}, 120_000)
+
+test('snapshots by hand displace only each other, and leave with the schedule', async () => {
+  const { after, held, first, last } = await withSnapshots(3)
+  const byHand: string[] = []
+  for (let count = 0; count < 7; count++) {
+    await after(0.01)
+    byHand.push(await last.take())
+  }
+  const kept = [...first, ...byHand.slice(-3)]
+  expect([held(), last.status.snapshots?.surplus]).toEqual([[kept, kept], undefined])
+  for (let day = 0; day < 3; day++) await after(24)
+  expect(held().map((names) => names.filter((name) => !kept.includes(name)))).toEqual(held())
+  expect(held().map(({ length }) => length)).toEqual([3, 3])
 }, 120_000)
 
 test('one node copies to a destination of the settings, and the next takes over if it fails or is away', async () => {

@@ -149,7 +149,7 @@ export class Backups {
       found,
       lineage,
       order,
-      tags: tagsOf(volume, lineage, origin, isByTenant),
+      tags: tagsOf(volume, lineage, origin, isByTenant ? 'tenant' : isRequested ? 'hand' : undefined),
       holder: node?.key,
       isUnconfirmed,
     }

@@ -30,12 +30,20 @@ export async function openEngine(context: BackupContext): Promise<Engine> {
   const program = await openWorkspace(context)
   const passwords = new Passwords(context.liveKeyring)
   const readKeep = () => confirmedKeep(client)
+  const everyMs = (): number | undefined => snapshots.status()?.everyMs
   const restic = new Restic({
     ...context,
     program,
     password: (keyId) => passwords.of(keyId),
   })
-  const shared = { ...context, restic, passwords, readKeep, limit: new RateLimit(() => context.settings().rate) }
+  const shared = {
+    ...context,
+    restic,
+    passwords,
+    readKeep,
+    everyMs,
+    limit: new RateLimit(() => context.settings().rate),
+  }
   const open = (address: Address) => {
     const use = sharedConnection(address, snapshots.credentialsFile, context.runTransfer)
     return new LocalStore({ ...shared, name: storeName(address, context.nodeName), use })

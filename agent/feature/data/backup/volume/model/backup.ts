@@ -40,6 +40,8 @@ export interface Backup {
   origin?: Origin
   /** A user of the namespace has requested it, so it does not count towards `keep`. */
   isByTenant?: true
+  /** An administrator has requested it. Such backups have a `keep` of their own. */
+  isByHand?: true
   /** `possible`: its repository awaits a repair. `certain`: it still lacks data after the repair. */
   damage?: 'possible' | 'certain'
 }

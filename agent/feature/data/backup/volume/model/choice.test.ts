@@ -116,21 +116,34 @@ test.each([
   ['s t t s', ''],
   ['t s t s s', '2 1'],
   ['s t s s', '1'],
-])("with keep 2, the last of the scheduled and tenants' backups %s replaces %p", (kinds, expected) => {
+  ['s h h h', '2'],
+  ['h s h s s', '2 1'],
+  ['s s c c c', '3'],
+  ['s s c c s', '1 3'],
+])('with keep 2, the last of the backups %s replaces %p', (kinds, expected) => {
+  // Scheduled, by a tenant, by hand, or after a cluster backup by hand.
+  let takenMs = 0
+  const next = (kind: string): number => (takenMs += kind === 's' ? dayMs : 1)
   const all = kinds.split(' ').map((kind, index) => ({
     id: String(index + 1),
-    time: new Date(index).toISOString(),
+    time: new Date(next(kind)).toISOString(),
     consistency: 'consistent' as const,
     sizeBytes: 1,
     spec: {},
     lineage: { uid: `uid${index}`, generation: index + 1, parents: [] },
     ...(kind === 't' && { isByTenant: true as const }),
+    ...(kind === 'h' && { isByHand: true as const }),
   }))
   expect(
-    replacedBackups(all, 2, 1000)
+    replacedBackups(all, { keep: 2 }, takenMs)
       .map(({ id }) => id)
       .join(' '),
   ).toBe(expected)
+})
+
+test('no scheduled backup expires before keep times every, although later ones were half a period apart', () => {
+  const backups = [on(7.5), on(8), on(8.5)]
+  expect([9, 9.5].map((day) => replacedBackups(backups, { keep: 2 }, day * dayMs))).toEqual([[], [on(7.5)]])
 })
 
 const by = (node: string, epoch?: number, isUnconfirmed?: true) => ({ origin: { node, epoch, isUnconfirmed } })
@@ -170,5 +183,5 @@ test.each([
   const backups: LocatedBackup[] = []
   for (const more of [by('a', 1), by('a', 1), by('a', 1), by('a', 1, true), by('a', 1, true), last])
     backups.push(after(backups, backups.length + 1, more))
-  expect(replacedBackups(backups, 2, nowMs).map(({ id }) => id)).toEqual(expected)
+  expect(replacedBackups(backups, { keep: 2 }, nowMs).map(({ id }) => id)).toEqual(expected)
 })

@@ -1,4 +1,6 @@
 /** Which backups are kept, and which one a restore takes. Pure. */
+import { periodic, replaceable, retained } from '../../scheduled/retention.ts'
+import type { Schedule } from '../../scheduled/settings.ts'
 import type { BackupRecord, LocalVolume } from '../../shared/volume.ts'
 import { isAmong, isInFuture, newestFirst, parentsOf, ranksOf, shortId, tipsOf, uidOf } from './ancestry.ts'
 import { type Backup, type Findings, type LocatedBackup, type Origin, splitKeyId } from './backup.ts'
@@ -32,25 +34,35 @@ export const isOfPresentWriter = (backup: LocatedBackup, { repository, node, rep
 export const keptTenantBackups = 3
 
 /**
- * What the newest backup replaces. As with snapshots, that is at most one backup of its kind, even if a restore has brought back
- * a smaller `keep`. A tenant's backup never replaces one of the cluster's, and expires with the next newer one of those.
+ * What the newest backup replaces. As with snapshots, that is at most one backup of each kind, even if a restore has brought back
+ * a smaller `keep`. A requested backup never replaces an automatic one, and expires with the next newer one of those.
  * Backups without quorum have replaced none, so their node's next backup does that for them.
  */
-export function replacedBackups(backups: readonly Backup[], keep: number, nowMs: number): Backup[] {
+export function replacedBackups(backups: readonly Backup[], schedule: Schedule, nowMs: number): Backup[] {
   const ordered = newestFirst(backups)
-  const ofTenants = backups.filter(({ isByTenant }) => isByTenant)
-  if (ordered[0]?.isByTenant) return surplusBackups(ofTenants, keptTenantBackups, nowMs).slice(0, 1)
-  const ofCluster = backups.filter(({ isByTenant }) => !isByTenant)
-  const [newest, ...earlier] = ordered.filter(({ isByTenant }) => !isByTenant)
+  for (const [kind, keep] of [
+    ['isByTenant', keptTenantBackups],
+    ['isByHand', schedule.keep],
+  ] as const) {
+    const ofKind = backups.filter((one) => one[kind])
+    if (ordered[0]?.[kind]) return surplusBackups(ofKind, keep, nowMs).slice(0, 1)
+  }
+  const automatic = ordered.filter(({ isByTenant, isByHand }) => !isByTenant && !isByHand)
+  const [newest, ...earlier] = automatic
   const owed = earlier.findIndex(({ origin }) => !origin?.isUnconfirmed || !isSameWriter(origin, newest?.origin))
   const count = newest?.origin?.isUnconfirmed ? 1 : 1 + (owed < 0 ? earlier.length : owed)
-  const replaced = surplusBackups(ofCluster, keep, nowMs).slice(0, count)
-  if (replaced.length === 0) return []
+  // These also follow each cluster backup that is taken by hand.
+  const dated = automatic.map((backup) => ({ backup, takenMs: Date.parse(backup.time) }))
+  const [surplus, kept] = [surplusBackups(automatic, schedule.keep, nowMs), retained(dated, schedule, nowMs)]
+  const left = new Set(dated.filter((one) => surplus.includes(one.backup) && !kept.includes(one)))
+  const periodicOnes = periodic(dated, schedule.everyMs)
+  const replaced: Backup[] = []
+  for (let round = 0; round < count; round++)
+    for (const one of replaceable([...left], periodicOnes)) if (left.delete(one)) replaced.push(one.backup)
+  const lastPeriodic = periodicOnes.find(({ backup }) => replaced.includes(backup))
+  const older = lastPeriodic ? ordered.slice(ordered.indexOf(lastPeriodic.backup)) : []
   const lastGood = ordered.find(isGood)
-  return [
-    ...replaced,
-    ...ordered.slice(ordered.indexOf(replaced.at(-1)!)).filter((one) => one.isByTenant && one !== lastGood),
-  ]
+  return [...replaced, ...older.filter((one) => !automatic.includes(one) && one !== lastGood)]
 }
 
 export interface Choice {

@@ -21,7 +21,7 @@ export function tagsOf(
   { object: { spec = {} } }: LocalVolume,
   lineage: Lineage,
   origin: Origin,
-  isByTenant = false,
+  by?: 'tenant' | 'hand',
 ): string {
   const tags = [
     ['storage', spec.capacity?.storage],
@@ -35,7 +35,7 @@ export function tagsOf(
     ['namespace-uid', origin.namespaceUid],
     ['epoch', origin.epoch],
     ['quorum', origin.isUnconfirmed && 'no'],
-    ['by', isByTenant ? 'tenant' : undefined],
+    ['by', by],
   ]
   return tags.flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`)).join()
 }
@@ -107,5 +107,6 @@ export function backupOf({ id, time, tags = [], summary }: Snapshot): Backup {
       ...(values('quorum').includes('no') && { isUnconfirmed: true }),
     },
     ...(values('by').includes('tenant') && { isByTenant: true }),
+    ...(values('by').includes('hand') && { isByHand: true }),
   }
 }

@@ -24,6 +24,7 @@ export interface LocalStoreOptions {
   limit: RateLimit
   /** The number of backups to keep, by a linearizable read. Rejects without quorum. */
   readKeep(): Promise<number>
+  everyMs(): number | undefined
   clock: Clock
   log: Logger
 }
@@ -119,7 +120,7 @@ export class LocalStore implements BackupStore {
   }
 
   maintain(repository: string): Promise<void> {
-    const { restic, readKeep, clock, passwords } = this.#options
+    const { restic, readKeep, everyMs, clock, passwords } = this.#options
     return this.#change(checked(repository), async () => {
       const found = new Map<string, Backup[]>()
       for (const name of await this.repositories(claimOf(repository))) {
@@ -136,7 +137,7 @@ export class LocalStore implements BackupStore {
       }
       const all = [...found.values()].flat()
       if (all.length < 2) return
-      await this.#remove(found, replacedBackups(all, await readKeep(), clock.nowMs()))
+      await this.#remove(found, replacedBackups(all, { keep: await readKeep(), everyMs: everyMs() }, clock.nowMs()))
     })
   }
 
