@@ -10,6 +10,8 @@ export interface VolumeUser {
   isWriter: boolean
   /** The names of its running containers. */
   running: string[]
+  /** A container has not exited, although its grace period is over. */
+  isKilled?: boolean
   /** The cgroup file that freezes the whole pod: `cgroup.freeze`, or `freezer.state` with cgroup v1. */
   freezer: string
   /** Ignores the pod's probes until the returned function is called. */
@@ -51,11 +53,19 @@ function usesOf({ spec }: Pod, claim: string, hostPath?: string): ('read' | 'wri
   })
 }
 
-export function userOf({ cgroups, prober }: WorkerContext, { pod, runtime }: PodWorker, isWriter: boolean): VolumeUser {
+/** The runtime may extend a grace period by 2 s. */
+const exitMs = 5000
+
+export function userOf(
+  { cgroups, prober, clock }: WorkerContext,
+  { pod, runtime, memory }: PodWorker,
+  isWriter: boolean,
+): VolumeUser {
   return {
     pod,
     isWriter,
     running: runtime.containers.filter(({ state }) => state === 'running').map(({ name }) => name),
+    isKilled: memory.kills.values().some(({ deadlineMs }) => clock.nowMs() > deadlineMs + exitMs),
     freezer: cgroups.freezerOf(pod),
     pauseProbes: () => prober.pause(pod.metadata!.uid!),
   }

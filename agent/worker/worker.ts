@@ -187,7 +187,11 @@ function nodeWorker({ options, runtime, database, dataDirectory, stateDirectory,
       runningPods: () => worker.pods.filter(isInService).map(({ pod }) => pod),
     }),
     events,
-    prober: new Prober(connection, (pod) => isFrozen(parts.cgroups.freezerOf(pod))),
+    prober: new Prober(
+      connection,
+      (pod) =>
+        isFrozen(parts.cgroups.freezerOf(pod)) || parts.volumes.drivers.replicated.waitsForSpace(pod.metadata!.uid!),
+    ),
     get hostIPs() {
       return hostIps(options)
     },

@@ -86,7 +86,7 @@ test('a pod is ended though on a full disk nothing can be removed, and an ended 
   expect(ended).toHaveLength(1)
 })
 
-test('no other pod is ended while the files of an evicted one or of the trash are being deleted', async () => {
+test('no other pod is ended while the files of an evicted one or unused images are being deleted', async () => {
   let isPurging = false
   const ended: string[] = []
   const pod = testPod({})
@@ -216,4 +216,12 @@ test('a pod is evicted for disk space only if that helps, or if it keeps filling
       available: 500,
     }).map(({ pod }) => pod.metadata!.uid)
   expect([chosen(600), chosen(300), chosen(300, { idle: 1, large: 200 })]).toEqual([['large'], [], ['large']])
+})
+
+test('no pod is evicted for its few logs when a volume has just passed the threshold, least of all one with a PVC', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  const chosen = (...uses: PodResourceUsage[]) =>
+    worthEvicting(uses, new Map(), { least: 5000 * mebi, available: 4990 * mebi }).map(({ pod }) => pod.metadata!.name)
+  expect(chosen(use('web', 50, '0'), use('db', 500, '0', { volumes }), use('export', 500, '0'))).toEqual(['export'])
+  expect(chosen(use('db', 3000, '0', { volumes }))).toEqual(['db'])
 })

@@ -46,9 +46,12 @@ export function worthEvicting(
   const lacking = least - available
   const evictable = uses.filter(({ pod }) => !isCritical(pod))
   const canEnd = evictable.reduce((sum, { total }) => sum + total, 0) >= lacking
+  // Growing volumes pass the threshold slowly, so that at first even a pod's logs would make up for what is lacking.
+  const leastOf = ({ spec }: Pod): number =>
+    spec!.volumes?.some((one) => one.persistentVolumeClaim) ? least / 2 : Math.min(least / 10, 100 * 2 ** 20)
   return evictable.filter(
     ({ pod, total }) =>
-      (canEnd && total * evictable.length >= lacking) ||
+      (canEnd && total * evictable.length >= lacking && total >= leastOf(pod)) ||
       total - (before.get(pod.metadata!.uid!) ?? total) >= least / 100,
   )
 }

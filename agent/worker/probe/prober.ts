@@ -27,7 +27,7 @@ export class Prober {
   readonly #paused = new Set<string>()
   readonly #inFlight = new Set<{ uid: string; isIgnored: boolean }>()
 
-  /** @param isFrozen a fenced pod cannot respond, which is no reason to restart it */
+  /** @param isFrozen a pod that is fenced or waits for disk space cannot respond, which is no reason to restart it */
   constructor(
     connection: RuntimeConnection,
     readonly isFrozen?: (pod: Pod) => boolean,

@@ -12,6 +12,8 @@ export interface VolumeProvider {
   pathOf(volume: string): string
   usageOf(volume: string): Promise<VolumeUsage | undefined>
   usersChanged(volume: string): void
+  /** Whether the volume's writes are held, because the disk is full. */
+  waitsForSpace?(volume: string): boolean
   /** Called whenever the node measures its disks. */
   checkRoom?(): void
   /** Takes no more volumes over. Resolves when the site's other servers are stopping too, or after this time. Pods keep running. */
@@ -95,9 +97,12 @@ export class ReplicatedMounts {
     return existsSync(this.#markersOf(uid))
   }
 
+  waitsForSpace(uid: string): boolean {
+    return this.provider !== undefined && this.#volumesOf(uid).some((one) => this.provider!.waitsForSpace?.(one))
+  }
+
   release(uid: string): void {
-    const markers = this.#markersOf(uid)
-    for (const volume of existsSync(markers) ? readdirSync(markers) : []) {
+    for (const volume of this.#volumesOf(uid)) {
       const target = this.#targetOf(uid, volume)
       while (isMounted(target)) unmount(target)
       removeMountPoint(target, this.#kubeletPods)
@@ -126,6 +131,10 @@ export class ReplicatedMounts {
   #requireProvider(volume: string): VolumeProvider {
     if (!this.provider) throw new SetupError(`volume ${volume} is not available on this node yet`, 'waiting')
     return this.provider
+  }
+
+  #volumesOf(uid: string): string[] {
+    return this.isUsedBy(uid) ? readdirSync(this.#markersOf(uid)) : []
   }
 
   #markersOf(uid: string): string {

@@ -27,6 +27,7 @@ import { untilDrained } from '../shutdown/drain.ts'
 import { handoverWarnings } from '../shutdown/outcome.ts'
 import { VolumeShutdown } from '../shutdown/volume-shutdown.ts'
 import { startKeeper } from '../site/keeper.ts'
+import { DiskForecast } from './disk-forecast.ts'
 import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { startStorageNetwork } from './storage-network.ts'
@@ -142,10 +143,20 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   })
   const keeper = startKeeper({ nodeName, client, volumes: informer, siteLogs, log })
   support.wake()
+  const forecast = new DiskForecast(node.directory.volumeImages, () => [...own.holders.values()])
+  const checkRoom = (): void => {
+    support.wake()
+    void forecast.measure()
+  }
   const engine: Engine = {
     context,
     own,
-    warnings: () => [...keeper.failure.warnings, ...handoverWarnings(context), ...shares.warnings],
+    warnings: () => [
+      ...keeper.failure.warnings,
+      ...handoverWarnings(context),
+      ...shares.warnings,
+      ...forecast.warnings,
+    ],
     volumes,
     async stop() {
       const warn = ({ message }: Error): void => log.warn('not all work on volumes has stopped', { error: message })
@@ -163,7 +174,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     },
   }
   users.shares.provider = shares
-  users.provide(providerOf(engine, shutdown, () => support.wake()))
+  users.provide(providerOf(engine, shutdown, checkRoom))
   return engine
 }
 
@@ -175,6 +186,7 @@ function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoo
       return usageOf((await own.reports(name))[0])
     },
     checkRoom,
+    waitsForSpace: (name) => own.holders.get(name)?.waitsForSpace === true,
     linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
     untilDrained: (pod) => untilDrained(context, pod),
