@@ -65,7 +65,7 @@ test('after the restore of an older snapshot, later snapshots stay and a later v
   await server.start()
   await server.ready()
   await server.writeKubeconfig()
-  await until('a new snapshot is reported', async () => (await server.status())?.snapshots?.surplus === 2)
+  await until('a new snapshot is reported', async () => (await server.status())?.snapshots?.surplus === 1)
   expect(held().sort()).toEqual([...before, expect.any(String)])
   await server.ask('backup', 'schedule', '--prune')
   expect(held()).toHaveLength(1)

@@ -77,7 +77,8 @@ test('they are taken by themselves, and as many as asked lie on three nodes and 
   }
   await snapshot(second, 'take')
   const everywhere = { nodes: ['s1', 's2', 's3'], destinations: [`s2:${outside.path('disk')}`, sftp, bucket] }
-  expect(await snapshot(first, 'list')).toMatchObject({ snapshots: [everywhere, everywhere], problems: [] })
+  // The oldest now stands for this day.
+  expect(await snapshot(first, 'list')).toMatchObject({ snapshots: [everywhere, everywhere, everywhere], problems: [] })
   const checked = await servers[2].ask('backup', 'check')
   expect(checked.trim().split('\n')).toHaveLength(3)
   const status = await first.ask('status')

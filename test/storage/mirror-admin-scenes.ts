@@ -216,7 +216,9 @@ export async function fillDisk({ shop }: LanTill): Promise<string> {
   const file = `$(echo /var/lib/skein/worker/storage/.images/${await volumeName(shop)}.*/mount/data)/full`
   await machine.run('fallocate -l 20G /root/filler; cat /dev/zero >/root/filler-rest')
   try {
-    await whileCutOff(shop, peer, () => machine.output(`echo full | dd of=${file} conv=fsync`, 90_000))
+    await whileCutOff(shop, peer, () =>
+      machine.output(`(sleep 5; truncate -s 0 /root/filler) & echo full | dd of=${file} conv=fsync; wait`, 90_000),
+    )
     return await machine.output('df /var/lib/skein')
   } finally {
     await machine.output('rm /root/filler*')

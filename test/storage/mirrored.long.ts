@@ -34,7 +34,7 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     ...conversion,
     'a primary unmounts when its machine shuts down': admin.shutDownPrimary,
     'a mirror follows a changed address through a firewall': admin.changeAddress,
-    'a primary with a full disk goes on without its mirror': admin.fillDisk,
+    'a primary with a full disk gives up its mirror, and writes when there is room': admin.fillDisk,
     'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
     'uninstalling the primary leaves no device behind': admin.uninstallPrimary,
   },

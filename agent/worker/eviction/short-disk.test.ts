@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodes } from '../../../api/schema/generated/resources.ts'
 import { makeImages } from '../../../test/fixtures/images/make.ts'
@@ -27,10 +27,14 @@ testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeI
     return items[0]!.status!.conditions!.find((condition) => condition.type === type)
   }
 
-  test('who fills it goes, the others stay, and no other begins meanwhile', async () => {
+  test('who fills it goes, the others and the trash stay, and no other begins meanwhile', async () => {
+    const trash = node.worker.trash.all[0]!
+    mkdirSync(join(trash.directory, 'orders'))
+    writeFileSync(join(trash.directory, 'orders/file'), Buffer.alloc(20 << 20))
+    await trash.add({ volume: 'orders' })
     await node.createPod('stays', { containers: [shell(forever)] })
     await node.podWhen('stays', isReady)
-    const fills = shell(`dd if=/dev/zero of=/scratch/large bs=1M count=330; ${forever}`, {
+    const fills = shell(`dd if=/dev/zero of=/scratch/large bs=1M count=310; ${forever}`, {
       volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }],
     })
     await node.createPod('fills', { volumes: [{ name: 'scratch', emptyDir: {} }], containers: [fills] })
@@ -53,6 +57,7 @@ testInNamespace('a disk that gets short', import.meta.path, { fetch: () => makeI
     })
     const stays = await node.podWhen('stays', isReady)
     expect(statusOf(stays)!.restartCount).toBe(0)
+    expect(trash.list()).toHaveLength(1)
     expect((await conditionOf('MemoryPressure'))?.status).toBe('False')
   })
 })

@@ -10,6 +10,7 @@ import { CombinedFile } from './combined-file.ts'
 import type { VolumeFiles } from './control.ts'
 import { sleep } from './event-loop.ts'
 import { checked, errno, lastError, libc } from './libc.ts'
+import { SpaceFloor } from './space-floor.ts'
 
 const [adviseRandom, adviseDontNeed] = [1, 4]
 const [seekEnd, seekData] = [2, 3]
@@ -65,11 +66,13 @@ export class LinuxFile implements OpenImage {
   #slowUntilMs = 0
   #syncStartMs = Infinity
   #runningDirectReads = 0
+  readonly #floor: SpaceFloor | undefined
 
   private constructor(fd: number, directFd: number | undefined, isSparse: boolean) {
     this.#fd = fd
     this.#directFd = directFd
     this.#isSparse = isSparse
+    this.#floor = isSparse ? new SpaceFloor(fd) : undefined
   }
 
   static async open(path: string, { isSparse = false, isImage = false } = {}): Promise<LinuxFile> {
@@ -92,6 +95,7 @@ export class LinuxFile implements OpenImage {
   }
 
   async write(offset: number, bytes: Uint8Array): Promise<void> {
+    this.#floor?.admit(offset, bytes.length)
     await (this.#suitsDirectIo(offset, bytes)
       ? this.#transferDirectly(write, offset, bytes)
       : this.#writeToCache(offset, bytes))

@@ -36,7 +36,7 @@ export const volumesOutgrowDisk = defineWarning(
     code: 'volumes-outgrow-disk',
     severity: 'warning',
     scope: 'node',
-    causedBy: [],
+    causedBy: ['disk-full'],
     summary:
       "The PVCs' sizes exceed the disk, and less than 20% of it is free, or less than twice the volumes' growth of the last day.",
     remedy: 'Delete files in the largest volumes, purge deleted volumes, free other space, or enlarge the disk.',
@@ -49,7 +49,7 @@ export const volumeWritesWait = defineWarning(
     code: 'volume-writes-wait',
     severity: 'critical',
     scope: 'node',
-    causedBy: [],
+    causedBy: ['disk-full'],
     summary: "Writes to volumes wait, because the node's disk is full. No write is lost.",
     remedy: 'Purge deleted volumes, free other space, or enlarge the disk. The writes then continue automatically.',
   },
