@@ -122,9 +122,9 @@ export function diskSpaceOwner(
     dataDirectory,
     log,
     thresholds: thresholdsOf(options),
-    holders: () => [parts.logs.kept, unusedImages(images(), options)],
+    holders: () => [parts.logs.kept ?? [], unusedImages(images(), options)].flat(),
     onCheck() {
-      void parts.logs.kept.maintain()
+      void parts.logs.kept?.maintain()
       for (const trash of local().trash.all) void trash.maintain()
       parts.volumes.drivers.replicated.provider?.checkRoom?.()
     },

@@ -102,10 +102,6 @@ export abstract class HeldState implements HeldVolume {
     return layer
   }
 
-  get waitsForSpace(): boolean {
-    return this.hooks?.some(({ layer }) => layer?.waitsForSpace) === true
-  }
-
   get isPrimary(): boolean {
     const { epoch } = this.volume.status
     return this.role === 'primary' && this.servedEpoch === epoch && this.record?.epoch === epoch

@@ -55,8 +55,6 @@ export interface BlockLayer {
   /** The image has the volume's data, also after a power cut. */
   readonly isComplete: boolean
   readonly isConnected: boolean
-  /** The primary holds writes, because its disk is full. */
-  readonly waitsForSpace: boolean
   /** From `distrust` until this node is promoted or resynchronized. */
   readonly isDistrusted: boolean
   /** Whether the image may have acknowledged writes that the primary lacks. It is `possible` once a person has chosen other data. */

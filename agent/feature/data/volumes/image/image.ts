@@ -38,7 +38,7 @@ export interface ImageRecord {
   hasUncheckedSnapshots?: boolean
   /** The file may lack its reservation, because the volume is or was in the trash. */
   isShelved?: boolean
-  /** `shelve` has finished. */
+  /** Release 0.6.0 has finished punching the holes. */
   isTrimmed?: boolean
   /** Whether the image has been mounted. A btrfs has been created before that. */
   isFormatted?: boolean
@@ -101,6 +101,8 @@ export interface Image {
   fault(): string | undefined
   /** Whether an image without a mirror has lost its device, so that it only returns errors until it is mounted again. */
   hasFailed?(): Promise<boolean>
+  /** Makes the held and later I/O of an image without a mirror fail. */
+  abort?(): Promise<void>
   /** Merges `notes` by key. Rejects a lower epoch. */
   note(change: Partial<ImageRecord>): Promise<void>
   /** Mounts the image, or the `device` of a mirror above it. Adopts an existing mount. */

@@ -33,10 +33,6 @@ export class MirrorLayer implements BlockLayer {
     return this.side.status !== undefined && isConnected(this.side.status)
   }
 
-  get waitsForSpace(): boolean {
-    return this.side.status?.role === 'primary' && this.side.status.isDiskFull
-  }
-
   get isDistrusted(): boolean {
     return this.side.note.isDistrusted === true
   }
@@ -141,7 +137,7 @@ export class MirrorLayer implements BlockLayer {
       // After a flushed handover, nothing is written any more, and the mark would keep this node from taking over.
       const isAwaited = (): boolean => held.role === 'mirror' && this.isConnected && !side.state.handover?.flushed
       await side.locked(async () => side.status?.role === 'standby' && isAwaited() && side.request('leave', {}))
-    } else if (side.status?.isServing === false || this.waitsForSpace) await this.abort()
+    } else if (side.status?.isServing === false || side.status?.isDiskFull) await this.abort()
     this.#isShutDown = true
     await held.exclusively(async () => {
       await held.killUsers()

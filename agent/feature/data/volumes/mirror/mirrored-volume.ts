@@ -14,8 +14,6 @@ import { type MirrorNode, Side } from './side.ts'
 import { Standby } from './standby.ts'
 import { WeeklyCheck } from './weekly-check.ts'
 
-const fullDiskCheckMs = 2000
-
 /** A mirrored volume on this node. It has its own reconciler, because the holder's may be blocked by the frozen filesystem. */
 export class MirroredVolume implements VolumeHooks {
   readonly layer: MirrorLayer
@@ -148,12 +146,7 @@ export class MirroredVolume implements VolumeHooks {
     const isPrimary = this.#side.held.role === 'primary'
     const delayMs = await (isPrimary ? this.#primary : this.#standby).advance()
     this.#error = undefined
-    if (!this.layer.waitsForSpace) return delayMs ?? this.#check.advance()
-    // Held writes block a killed process and an unmount, so they would keep a person from deleting the volume to make room.
-    const users = this.#side.held.users()
-    if (users.length > 0 ? users.every(({ isKilled }) => isKilled) : this.#side.state.purged)
-      await this.#primary.abort()
-    return Math.min(delayMs ?? Infinity, fullDiskCheckMs)
+    return delayMs ?? this.#check.advance()
   }
 }
 

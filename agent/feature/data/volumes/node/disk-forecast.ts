@@ -2,6 +2,7 @@
 import { statfs } from 'node:fs/promises'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { HeldState } from '../holder/held-state.ts'
+import { waitsForSpace } from '../holder/held-writes.ts'
 import { bytesText } from '../shared/text.ts'
 import { volumesOutgrowDisk, volumeWritesWait } from './warnings.ts'
 
@@ -53,7 +54,7 @@ export class DiskForecast {
   get warnings(): Warning[] {
     const facts = this.#facts
     if (!facts) return []
-    const waiting = this.allHeld().filter(({ waitsForSpace }) => waitsForSpace)
+    const waiting = this.allHeld().filter(waitsForSpace)
     if (waiting.length > 0) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts))]
     return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts))] : []
   }

@@ -16,9 +16,11 @@ import { type FilesystemPrograms, unpackFilesystemPrograms } from '../../../../p
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
 import { usageOf } from '../decision/holder-report.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
+import { releaseHeldWrites, waitsForSpace } from '../holder/held-writes.ts'
 import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
+import { succeeds } from '../image/program.ts'
 import { DiskImageStore } from '../image/store.ts'
 import { mirrorObstacle } from '../mirror/host.ts'
 import { MirrorProcess, processDirectoryOf } from '../mirror/node/process.ts'
@@ -147,6 +149,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
   const checkRoom = (): void => {
     support.wake()
     void forecast.measure()
+    for (const held of own.holders.values()) if (waitsForSpace(held)) void succeeds(releaseHeldWrites(held))
   }
   const engine: Engine = {
     context,
@@ -186,7 +189,7 @@ function providerOf({ own, context }: Engine, shutdown: VolumeShutdown, checkRoo
       return usageOf((await own.reports(name))[0])
     },
     checkRoom,
-    waitsForSpace: (name) => own.holders.get(name)?.waitsForSpace === true,
+    waitsForSpace: (name) => waitsForSpace(own.holders.get(name)),
     linger: (limitMs) => shutdown.linger(limitMs),
     shutDown: (time, terminated) => shutdown.shutDown(time, terminated),
     untilDrained: (pod) => untilDrained(context, pod),

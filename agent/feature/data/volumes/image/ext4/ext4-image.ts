@@ -70,6 +70,10 @@ export class Ext4Image extends ImageFile implements Image {
     return this.#blocks.status === undefined
   }
 
+  abort(): Promise<void> {
+    return this.#blocks.close()
+  }
+
   async enlarge(sizeBytes: number): Promise<void> {
     const { image, store } = filesOf(this)
     for (const [path, length] of [

@@ -78,12 +78,6 @@ export class MemoryImage implements Partial<Image> {
     return this.note({ sizeBytes })
   }
 
-  async shelve(): Promise<void> {
-    if (this.record.isLayered) this.server.world.fail('no image below a mirror is trimmed', this.server.name)
-    await this.note({ isShelved: true })
-    await this.unmount()
-  }
-
   hasData = (): boolean => this.record.isLayered || this.data !== undefined
   fault = () => undefined
   close = () => this.unmount()
