@@ -81,6 +81,10 @@ export const areas: Record<string, Group[]> = {
       ],
       tests: tests('mesh/mirror', 'mirror resync check planned test/simulation'),
     },
+    {
+      files: sources('mesh/mirror/snapshots', 'snapshots slots catalog changes'),
+      tests: tests('mesh/mirror/snapshots', 'snapshots'),
+    },
   ],
   permissions: [
     {

@@ -190,7 +190,7 @@ export async function simulate(seed: number): Promise<{ cuts: number; refusals: 
   for (let round = 0; round < 60; round++) {
     if (random.chance(0.03) && disk.imageBytes < maxChunks * sizes.chunkBytes) disk.imageBytes += 4 * sizes.chunkBytes
     const step = random.pick([churn, churn, churn, churn, take, take, transfer])
-    let isAlive = await disk.run(step(), random.chance(0.3) ? random.below(80) : Infinity)
+    let isAlive = await disk.run(step(), random.chance(0.5) ? random.below(random.pick([6, 20, 120])) : Infinity)
     while (!isAlive) {
       counts.cuts++
       disk.cutPower()

@@ -66,6 +66,7 @@ export async function provideImage(held: HeldState): Promise<void> {
       // Only a promoted copy of the class `mirrored` changes here. See primary-mode.ts for other primaries.
       if (spec.mode === 'copied' || held.record.primaryEpoch !== undefined) return
       await held.unmount()
+      await held.image.close()
       await held.image.note({ isLayered, notes: { mirror: undefined } })
     } else if (isLayered && spec.mode === 'copied') {
       await confirmRole(held)

@@ -64,10 +64,10 @@ export class Ext4Image extends ImageFile implements Image {
   }
 
   async hasFailed(): Promise<boolean> {
-    if (this.record.isLayered || !this.isMounted) return false
+    if (this.record.isLayered) return false
     await this.host.mirrorProcess.attach()
     if (this.#blocks.status?.stopReason) await this.#blocks.close()
-    return this.#blocks.status === undefined
+    return this.isMounted && this.#blocks.status === undefined
   }
 
   abort(): Promise<void> {

@@ -24,6 +24,8 @@ export async function openView(blocks: Blocks, directory: string, name: string):
     const loop = await attachDevice(device, 'read-only')
     // A snapshot is taken of a frozen filesystem, so it has no journal to replay.
     await runDiskProgram(['mount', '-t', 'ext4', '-o', 'ro,nosuid,nodev', loop, top])
+    // The kernel then detaches it with the last unmount, whoever does that.
+    await detachDevice(device)
     await runDiskProgram(['mount', '--bind', join(top, 'data'), path])
   } catch (error) {
     await close()
