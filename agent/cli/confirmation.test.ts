@@ -87,7 +87,7 @@ const server = await serveAdmin(
           ],
         }) as never,
     ),
-    handle(convertCall, async function* ({ pvc, storageClass }) {
+    handle(convertCall, async function* ({ pvc, storageClass = '' }) {
       started.push(pvc)
       yield { result: { pvc, storageClass, volume: 'pvc-1' } }
     }),
@@ -232,7 +232,7 @@ test('-n completes a name, and never changes or widens its meaning', async () =>
 
 test('a conversion asks before it restarts pods, except in a script', async () => {
   const convert = 'volumes convert shop/data --class copied'
-  const screen = expect.stringMatching(/restart the pods.*PodDisruptionBudget.*twice the size.*cannot be undone/s)
+  const screen = expect.stringMatching(/restart the pods.*PodDisruptionBudget.*twice the data.*cannot be undone/s)
   expect(await onTerminal(convert, '\r')).toEqual({ status: 1, screen })
   expect(await onTerminal('protect --all', '\r')).toEqual({
     status: 1,

@@ -30,6 +30,7 @@ export type VolumeSource =
   | { kind: 'clone'; volume: string }
   | { kind: 'snapshot'; volume: string; snapshot: string; node?: string }
   | { kind: 'folder'; path: string }
+  | { kind: 'btrfs'; volume: string }
   | { kind: 'backup'; volume: string; backup?: string }
 
 export interface VolumeSpec {
@@ -101,6 +102,18 @@ export interface LostWrites {
   seconds?: number
 }
 
+/**
+ * The end of a btrfs volume's conversion, during which no pod may mount it. A new epoch ends it, unless it is `done`.
+ * `stopping`: the pods are stopping. `stopped`: only the file server may still run. `done`: the data is in the Volume `to`.
+ */
+export interface VolumeConversion {
+  to: string
+  stage: 'stopping' | 'stopped' | 'done'
+  epoch: number
+  /** Another PVC may use the volume again. */
+  claimUid: string
+}
+
 export interface VolumeState {
   /** Increased with every change of the primary, and when a handover is cancelled. Begins at 1. */
   epoch: number
@@ -119,6 +132,7 @@ export interface VolumeState {
   /** Written by each holder for itself, while a volume that prefers a mirror has none. */
   mirrorReadiness?: Record<string, MirrorReadiness>
   handover?: Handover
+  conversion?: VolumeConversion
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]
   /**

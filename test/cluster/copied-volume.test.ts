@@ -3,6 +3,7 @@ import { afterEach, expect, test } from 'bun:test'
 import { Lab } from '../lab/lab.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
 import { until } from '../lab/until.ts'
+import { createBtrfsVolume } from '../storage/btrfs-volume.ts'
 import { create, imagesOn, logged, sizedClaim, storageClass, volumesOf } from '../storage/copied-volumes.ts'
 import { hasCopyOf } from '../storage/stored-snapshots.ts'
 
@@ -16,7 +17,23 @@ const pod = (name: string, script: string) =>
     restartPolicy: 'Never',
   })
 
-test('a volume is copied, a drain takes it along with its last write, and it returns from the trash', async () => {
+/** Writes for another second after SIGTERM. */
+const ticks = `touch /data/ticks; echo found $(wc -l </data/ticks); left=-1; trap left=10 TERM
+while [ $left != 0 ]; do left=$((left - 1)); echo >>/data/ticks; wc -l </data/ticks; usleep 100000; done`
+const ticker = {
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata: { name: 'ticker' },
+  spec: {
+    selector: { matchLabels: { app: 'ticker' } },
+    template: {
+      metadata: { labels: { app: 'ticker' } },
+      spec: scriptPod('', ticks, { mounts: [{ name: 'old', mountPath: '/data' }], volumes: [claimed('old')] }).spec,
+    },
+  },
+}
+
+test('a volume is copied, follows a drain and returns from the trash, and a btrfs volume becomes ext4', async () => {
   lab = await Lab.forTest('volc')
   const equipment = { images: ['busybox'], flags: ['--dht', 'none'] }
   const [s1, s2] = [await lab.publicServer('s1', 1, equipment), await lab.publicServer('s2', 2, equipment)]
@@ -51,4 +68,16 @@ test('a volume is copied, a drain takes it along with its last write, and it ret
   await s1.kubectl(['delete', 'pod/again'])
   await until('the scratch PV is gone', async () => !(await s1.kubectl(['get', 'pv'])).includes(scratch), 100_000)
   expect(await s1.ask('volumes', 'list')).not.toContain(scratch)
+
+  await s1.kubectl(['uncordon', 's1'])
+  await createBtrfsVolume(s1, 'old')
+  await create(s1, ticker)
+  await logged(s1, 'ticker-0', /found 0\n/, 100_000)
+  const untilStopped = s1.kubectl(['logs', '--follow', 'ticker-0'], { timeoutMs: 200_000 })
+  await s2.ask('volumes', 'convert', 'default/old')
+  const [, written] = /(\d+)\n$/.exec(await untilStopped)!
+  await logged(s1, 'ticker-0', new RegExp(`found ${written}\n`), 100_000)
+  expect(await s1.kubectl(['exec', 'ticker-0', '--', 'grep', ' /data ', '/proc/mounts'])).toContain('ext4')
+  const old = () => s1.kubectl(['get', 'volumes.skein.local/pvc-old', '-o', 'jsonpath={.status.trashedAt}'])
+  await until('the btrfs volume is in the trash', async () => (await old()) !== '')
 }, 400_000)

@@ -86,6 +86,7 @@ const status = object(
       { from: name },
       { forced: typed.flag, podsDeleted: typed.flag, accepted: typed.flag },
     ),
+    conversion: object('The data is moving, or has moved, to an ext4 volume.', { to: name }),
     unreportedFailovers: typed.listOf(typed.text),
     lostWrites: typed.listOf(
       typed.fieldsOf<LostWrites>({

@@ -40,8 +40,10 @@ export async function reclaim(view: VolumeView, volume: ReplicatedVolume, writer
     await writeState(writer, volume, { ...status, purged: true })
     writer.event(volume, 'Normal', 'Purged', 'The trash period is over, so the data is deleted')
   } else if (status.provisioning) {
-    const claim = view.claimOf(volume)
-    const isAbandoned = !claim || (claim.spec?.volumeName || nameOf(volume)) !== nameOf(volume)
+    const { source } = volume.spec
+    const owner = (source?.kind === 'btrfs' && view.volumes.get(source.volume)) || volume
+    const claim = view.claimOf(owner)
+    const isAbandoned = !claim || (claim.spec?.volumeName || nameOf(owner)) !== nameOf(owner)
     if (isAbandoned)
       await writeState(writer, volume, { ...status, trashedAt: timestamp(nowMs), purged: !status.populated })
   }

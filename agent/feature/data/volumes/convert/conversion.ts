@@ -1,122 +1,114 @@
-import { closeSync, existsSync } from 'node:fs'
-import { realpath, rm, writeFile } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { closeSync } from 'node:fs'
+import { statfs } from 'node:fs/promises'
+import { basename, dirname } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
-import { replaceVolumeSource } from '../../../../../api/kind/persistent-volume-source.ts'
-import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
-import { modeOf, replicatedVolumes, type VolumeSpec } from '../../../../../api/object/volume-kind.ts'
-import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
-import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
 import { flushFilesystem } from '../../../../../mesh/program/program.ts'
 import { openTreeWithoutLinks } from '../../../../worker/host/mount.ts'
-import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
-import { fenceOf } from '../../../../worker/volume/local-path/conversion.ts'
-import { storageOf } from '../../../../worker/volume/local-path/node-path.ts'
+import { bytesOf, diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from '../source/fill/fills.ts'
-import { cancelled, checkFit, converted, lastStep } from './decisions.ts'
-import { awaitBudgets, stopPods } from './pods.ts'
+import { cancelled, type Usage } from './decisions.ts'
+import { awaitBudgets } from './pods.ts'
 import { TreeCopy } from './tree-copy.ts'
 
 /** File timestamps are coarse, and a write may have begun earlier. */
 const settleMs = 10_000
+const blockBytes = 4096
+/** The share of its blocks and inodes that the new volume must have left for the last pass, and for its pods. */
+const leastFree = 0.02
+
+/** What a directory takes on ext4, which shares no blocks between files. Nested subvolumes show only during the copy. */
+export async function measure(directory: string): Promise<Usage> {
+  let files = 0
+  const bytes = await diskUsage(directory, undefined, (stats) => {
+    files++
+    return Math.max(Math.ceil(bytesOf(stats) / blockBytes), Number(stats.isDirectory())) * blockBytes
+  })
+  return { bytes, files }
+}
 
 /**
- * Moves a local-path folder of this node into its new image. The folder is never written. The fence is on disk from
- * before the last pass until the folder is in the trash, so an image with `data` always has everything.
+ * Fills a new image from a directory of this node that pods are using. The directory is never written. A fence keeps the pods
+ * out from before the last pass until the PVC has the new volume, so an image with `data` always has everything.
  */
-export class Conversion {
+export abstract class Conversion {
   constructor(
-    private readonly context: HolderContext,
-    private readonly held: HeldVolume,
-    private readonly client: Client,
-    private readonly fills: Fills,
+    protected readonly context: HolderContext,
+    protected readonly held: HeldVolume,
+    protected readonly client: Client,
+    protected readonly fills: Fills,
   ) {}
 
-  get #folder(): string {
-    const { source } = this.held.volume.spec
-    const path = source?.kind === 'folder' ? source.path : undefined
-    return join(storageOf(path, this.context.node.directory.volumes), this.held.name)
-  }
+  /** The steps after the copy. Each can be repeated. */
+  abstract finish(): Promise<void>
+  /** Calls `copyTree`. */
+  protected abstract copyInto(directory: string, progress: ReportProgress, signal: AbortSignal): Promise<void>
+  /** Raises the fence, and waits until nothing can write. */
+  protected abstract stopWriters(signal: AbortSignal): Promise<void>
+  protected abstract removeFence(): Promise<void>
 
   /** A failure cancels the conversion, because each further attempt would stop the pods again. */
   async copy(progress: ReportProgress, signal: AbortSignal): Promise<void> {
     const { held } = this
-    await this.#removeFence()
+    await this.removeFence()
     try {
-      await held.image.createData((directory) => this.#copyInto(directory, progress, signal))
+      await held.image.createData((directory) => this.copyInto(directory, progress, signal))
     } catch (error) {
-      if (held.image.isMounted && !held.image.hasData()) await this.#removeFence()
+      if (held.image.isMounted && !held.image.hasData()) await this.removeFence()
       if (signal.aborted) throw error
       const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
-      const reason = isFull ? 'the data does not fit: give a larger --size' : (error as Error).message
-      const failure = new Error(`the conversion was cancelled, and the PVC keeps its folder: ${reason}`)
-      held.event('Warning', 'ConversionFailed', failure.message)
-      this.fills.fail(held.name, failure)
+      const failure = this.reportFailure(
+        isFull ? 'the data does not fit: give a larger --size' : (error as Error).message,
+      )
       await held.update((state) => cancelled(state, Date.now()))
       throw failure
     }
   }
 
-  /** The steps after the copy. Each can be repeated. */
-  async finish(): Promise<void> {
-    const { held, client, fills } = this
-    const { localApi } = this.context.node
-    if (held.volume.spec.source?.kind !== 'folder' || !existsSync(fenceOf(this.#folder))) return
-    const volume = await client.resource(replicatedVolumes).get(held.name)
-    const bound = await client.resource(persistentvolumes).get(held.name).catch(ignoreNotFound)
-    const step = lastStep(volume, bound)
-    if (step === 'wait') return
-    if (step === 'cancel') await held.update((state) => cancelled(state, Date.now()))
-    if (step === 'replace') {
-      await replaceVolumeSource(localApi.registry, 'system:skein:volume-sources', converted(bound!, volume))
-      held.event('Normal', 'Converted', `The volume is now ${modeOf(volume)}`)
-    }
-    if (step === 'replace' || step === 'trash') await fills.trashFolder(held.name)
-    await this.#removeFence()
-  }
-
   async stop(): Promise<void> {
-    if (this.held.volume.status.purged) await this.#removeFence()
+    if (this.held.volume.status.purged) await this.removeFence()
   }
 
-  async #copyInto(directory: string, progress: ReportProgress, signal: AbortSignal): Promise<void> {
-    const folder = await realpath(this.#folder)
-    const tree = openTreeWithoutLinks(dirname(folder), basename(folder))
+  /** The volume that has the PVC's UID, for events. */
+  protected get owner(): HeldVolume {
+    return this.held
+  }
+
+  protected reportFailure(reason: string): Error {
+    const failure = new Error(`the conversion was cancelled, and the PVC keeps its volume: ${reason}`)
+    this.owner.event('Warning', 'ConversionFailed', failure.message)
+    this.fills.fail(this.held.name, failure)
+    return failure
+  }
+
+  protected async copyTree(from: string, to: string, progress: ReportProgress, signal: AbortSignal): Promise<void> {
+    const tree = openTreeWithoutLinks(dirname(from), basename(from))
     using _ = { [Symbol.dispose]: () => closeSync(tree) }
-    const copy = new TreeCopy(`/proc/self/fd/${tree}/${basename(folder)}`, directory)
+    const copy = new TreeCopy(`/proc/self/fd/${tree}/${basename(from)}`, to)
     const pass = (step: string, settledBeforeMs?: number, totalBytes?: number) => {
       progress(step)
       return copy.run({ signal, settledBeforeMs, progress: (bytes) => progress(step, bytes, totalBytes) })
     }
     for (const step of ['copying', 'copying changes']) {
-      // Waiting before this pass keeps the last pass short.
-      if (step === 'copying changes') await awaitBudgets(this.client, this.held.volume.spec.claim, progress, signal)
-      const usedBytes = await diskUsage(folder)
-      checkFit(usedBytes, this.held.volume.spec.sizeBytes)
+      const totalBytes = step === 'copying' ? await diskUsage(from) : undefined
       const settledBeforeMs = Date.now() - settleMs
-      await flushFilesystem(folder)
-      await pass(step, settledBeforeMs, step === 'copying' ? usedBytes : undefined)
+      await flushFilesystem(from)
+      await pass(step, settledBeforeMs, totalBytes)
       // Otherwise the pods would wait for this.
-      await flushFilesystem(directory)
+      await flushFilesystem(to)
+      const { blocks, bavail, files, ffree } = await statfs(to)
+      if (bavail < blocks * leastFree || ffree < files * leastFree)
+        throw Object.assign(new Error('the new volume is full'), { code: 'ENOSPC' })
+      // Waiting before the second pass too keeps the last pass short.
+      await this.awaitReadiness(progress, signal)
     }
-    await awaitBudgets(this.client, this.held.volume.spec.claim, progress, signal)
     progress('stopping the pods')
-    await writeFile(fenceOf(this.#folder), '', { flush: true })
-    await syncDirectory(dirname(this.#folder))
-    await stopPods(this.client, this.held, signal)
+    await this.stopWriters(signal)
     await pass('copying the rest')
     progress('switching to the new volume')
   }
 
-  #removeFence(): Promise<void> {
-    return removeFence(this.context, this.#folder, this.held.volume.spec.claim)
+  protected awaitReadiness(progress: ReportProgress, signal: AbortSignal): Promise<void> {
+    return awaitBudgets(this.client, this.held.volume.spec.claim, progress, signal)
   }
-}
-
-export async function removeFence({ node }: HolderContext, folder: string, claim: VolumeSpec['claim']): Promise<void> {
-  if (!existsSync(fenceOf(folder))) return
-  await rm(fenceOf(folder), { force: true })
-  await syncDirectory(dirname(folder))
-  node.volumeUsers.retryMounts(claim.namespace, claim.name)
 }

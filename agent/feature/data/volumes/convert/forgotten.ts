@@ -7,7 +7,7 @@ import { persistentvolumes } from '../../../../../api/schema/generated/resources
 import { Reconciler } from '../../../../framework/reconciler.ts'
 import { storageOf } from '../../../../worker/volume/local-path/node-path.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
-import { removeFence } from './conversion.ts'
+import { removeFence } from './from-folder.ts'
 
 /**
  * A restored cluster may lack the Volume of a running conversion, so that no holder removes the fence. The pods get their

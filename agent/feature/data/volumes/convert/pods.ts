@@ -66,8 +66,16 @@ export async function awaitBudgets(
   }
 }
 
-/** Deletes the pods gracefully, and waits until nothing can write. The fence must be up, to hold back their successors. */
-export async function stopPods(client: Client, held: HeldVolume, signal: AbortSignal): Promise<void> {
+/**
+ * Deletes the pods gracefully, and waits until nothing can write. The fence must be up, to hold back their successors.
+ * @param stopServer called when the pods are gone, which need the file server of a shared volume until then
+ */
+export async function stopPods(
+  client: Client,
+  held: HeldVolume,
+  signal: AbortSignal,
+  stopServer?: () => Promise<void>,
+): Promise<void> {
   const { claim } = held.volume.spec
   const users = await replaceablePods(client, claim)
   for (const pod of users) {
@@ -81,14 +89,15 @@ export async function stopPods(client: Client, held: HeldVolume, signal: AbortSi
   const uids = new Set(users.map(uidOf))
   const graceSeconds = Math.max(0, ...users.map(({ spec }) => spec?.terminationGracePeriodSeconds ?? 30))
   const deadlineMs = performance.now() + (graceSeconds + 120) * 1000
-  for (;;) {
-    const left =
-      (await podsUsing(client, claim, '0')).find((pod) => uids.has(uidOf(pod))) ??
-      // A pod that was deleted by force is only known to the worker.
-      held.users().find(({ running }) => running.length > 0)?.pod
-    if (!left) return
-    if (performance.now() > deadlineMs) throw new Error(`the pod ${nameOf(left)} has not stopped`)
-    await Bun.sleep(200)
-    signal.throwIfAborted()
+  const untilNone = async (find: () => Promise<Pod | undefined>): Promise<void> => {
+    for (let left = await find(); left; left = await find()) {
+      if (performance.now() > deadlineMs) throw new Error(`the pod ${nameOf(left)} has not stopped`)
+      await Bun.sleep(200)
+      signal.throwIfAborted()
+    }
   }
+  await untilNone(async () => (await podsUsing(client, claim, '0')).find((pod) => uids.has(uidOf(pod))))
+  await stopServer?.()
+  // A pod that was deleted by force is only known to the worker.
+  await untilNone(async () => held.users().find(({ running }) => running.length > 0)?.pod)
 }

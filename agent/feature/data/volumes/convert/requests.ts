@@ -2,26 +2,34 @@
 
 import { realpath, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Client } from '../../../../../api/client/client.ts'
+import { objectWhen } from '../../../../../api/client/object-when.ts'
 import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
-import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../../../../api/object/volume-kind.ts'
+import {
+  holdersOf,
+  protectedClassName,
+  type ReplicatedVolume,
+  replicatedVolumes,
+} from '../../../../../api/object/volume-kind.ts'
 import { projectsSharing } from '../../../../../api/schema/bind-mount.ts'
-import { nodes, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { parseQuantity, quantityValue } from '../../../../../api/schema/quantity.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
-import { controllerOf, nameOf } from '../../../../control/object/meta.ts'
-import { volumeSupportOf } from '../../../../control/object/replicated-volume.ts'
+import { controllerOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { volumeHandleOf } from '../../../../control/object/replicated-volume.ts'
 import { classOf, provisionedByAnnotation, requestedSize } from '../../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
-import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
 import { fenceOf } from '../../../../worker/volume/local-path/conversion.ts'
 import { storageOf } from '../../../../worker/volume/local-path/node-path.ts'
 import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
 import { withMode } from '../control/classes.ts'
-import { referenceTo, volumeFor } from '../control/objects.ts'
+import { chooseFilesystem, referenceTo, sizeText, volumeFor } from '../control/objects.ts'
 import { prepareForVolumes } from '../control/prepare.ts'
 import { choose } from '../decision/choice.ts'
+import { conversionRefusal } from '../decision/conversion-fence.ts'
 import { inventoryOf } from '../decision/inventory.ts'
 import { conversionNeed } from '../decision/needs.ts'
+import { freeShareSlot, lacksSlot } from '../decision/sharing.ts'
 import type { ImageRecord } from '../image/image.ts'
 import { type BoundClaim, boundClaim } from '../source/fill/bound-claim.ts'
 import type { SourceContext } from '../source/fill/context.ts'
@@ -30,10 +38,13 @@ import { chosen, evidenceFrom } from '../source/fill/inventory.ts'
 import { checkSupport, preparedVolume, replicatedClass } from '../source/fill/new-volume.ts'
 import { convertStream } from '../source/fill/peer-rpc.ts'
 import type { ConvertRequest, FillUpdate } from '../source/fill/rpc.ts'
-import { cancelled, checkFit, defaultSize } from './decisions.ts'
+import { measure } from './conversion.ts'
+import { cancelled, checkFit, defaultSize, successorName, successorOf } from './decisions.ts'
 import { replaceablePods } from './pods.ts'
 
-const measuring = 'measuring the folder'
+type FolderRequest = ConvertRequest & { storageClass: string }
+
+const measuring = 'measuring the data'
 
 const nodeOf = ({ spec }: BoundClaim['bound']): string | undefined =>
   spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
@@ -50,10 +61,20 @@ export async function* convert(
   } catch (error) {
     if (last?.progress?.step !== measuring) throw error
     const { bound } = await boundClaim(context.client, request.pvc)
-    const volume = await context.client.resource(replicatedVolumes).get(nameOf(bound)).catch(ignoreNotFound)
+    const { name } = await conversionNames(context.client, bound)
+    const volume = await context.client.resource(replicatedVolumes).get(name).catch(ignoreNotFound)
     if (!volume || volume.status.trashedAt) throw error
     yield* beginOrFollow(context, request, signal)
   }
+}
+
+/** The PV's btrfs volume, if it has one, and the name of the Volume that a conversion fills. */
+async function conversionNames(
+  client: Client,
+  bound: BoundClaim['bound'],
+): Promise<{ old?: ReplicatedVolume; name: string }> {
+  const volume = volumeHandleOf(bound) && (await client.resource(replicatedVolumes).get(nameOf(bound)))
+  return volume && !volume.spec.filesystem ? { old: volume, name: successorName(volume) } : { name: nameOf(bound) }
 }
 
 async function* beginOrFollow(
@@ -61,30 +82,79 @@ async function* beginOrFollow(
   request: ConvertRequest,
   signal: AbortSignal,
 ): AsyncGenerator<FillUpdate> {
-  const { pvc, storageClass, size } = request
+  const { client } = context
+  const { pvc, size } = request
   if (size !== undefined && !parseQuantity(size)) throw new Error('--size: expected a quantity such as 10Gi')
-  const { claim, bound } = await boundClaim(context.client, pvc)
-  const result = { pvc, volume: nameOf(bound), storageClass }
-  if (bound.spec?.csi?.driver === volumeDriver && classOf(bound) === storageClass) return yield { result }
+  const { claim, bound } = await boundClaim(client, pvc)
+  const { old, name } = await conversionNames(client, bound)
+  const isReplicated = volumeHandleOf(bound) !== undefined
+  const storageClass = request.storageClass ?? (isReplicated ? classOf(bound) : protectedClassName)
+  if (isReplicated && storageClass !== classOf(bound))
+    throw new Error(`${pvc} keeps its class "${classOf(bound)}": omit --class, or see skein volumes clone`)
   const pvNode = nodeOf(bound)
-  if (bound.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner || !pvNode)
-    throw new Error(`only local-path volumes can be converted, and ${pvc} has the class "${classOf(bound)}"`)
+  if (!isReplicated && (bound.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner || !pvNode))
+    throw new Error(`only local-path and btrfs volumes can be converted, and ${pvc} has the class "${classOf(bound)}"`)
+  const result = { pvc, volume: name, storageClass }
+  if (isReplicated && !old) return yield { result }
   if (controllerOf(claim)?.kind === 'Pod')
-    throw new Error(`${pvc} ends with its pod: change the class in the pod's template`)
-  const node = await convertingNode(context, pvNode, result)
-  if (node !== context.nodeName) return yield* forward(context, node, request, signal)
-  const running = await runningConversion(context, result.volume)
+    throw new Error(
+      `${pvc} ends with its pod: ${old ? 'the next pod gets an ext4 volume' : "change the class in the pod's template"}`,
+    )
+  const node = old?.status.primary ?? (await convertingNode(context, pvNode!, result))
+  if (node !== context.nodeName) return yield* forward(context, node, { ...request, storageClass }, signal)
+  const running = await runningConversion(context, name)
   if (!running) {
     yield { progress: { step: measuring } }
-    await begin(context, { claim, bound }, request)
+    await (old ? beginFromBtrfs(context, old, request) : begin(context, { claim, bound }, { ...request, storageClass }))
   } else if (
-    running.spec.origin?.storageClassName !== storageClass ||
+    (!old && running.spec.origin?.storageClassName !== storageClass) ||
     (size && quantityValue(size) !== running.spec.sizeBytes)
   ) {
     throw new Error(`${pvc} is being converted with another class or size: stop that with --cancel first`)
+  } else if (running.status.primary !== node && !running.status.populated) {
+    throw new Error(
+      `${pvc} has moved away from ${running.status.primary} during its conversion: stop that with --cancel first`,
+    )
   }
-  for await (const progress of followFill(context, result.volume, signal)) yield { progress }
+  for await (const progress of followFill(context, name, signal)) yield { progress }
+  const claims = client.resource(persistentvolumeclaims, namespaceOf(claim))
+  if (!(await objectWhen(claims, nameOf(claim), ({ spec }) => spec?.volumeName === name)))
+    throw new Error(`${pvc} does not use its new volume yet: see skein volumes list (the node keeps trying)`)
   yield { result }
+}
+
+async function beginFromBtrfs(
+  context: SourceContext,
+  old: ReplicatedVolume,
+  { pvc, size }: ConvertRequest,
+): Promise<void> {
+  const { client, nodeName, fills, holders } = context
+  const held = fills.holder?.held(nameOf(old))
+  if (!held?.isPrimary) throw new Error(`${nodeName} has not mounted the volume: see skein volumes describe ${pvc}`)
+  if (!context.isUpgraded()) throw new Error('ext4 volumes need a confirmed upgrade: run skein upgrade confirm')
+  const refusal = conversionRefusal(old.status, old.spec.claim, held.image.record.notes)
+  if (refusal) throw new Error(`${pvc} cannot be converted: ${refusal}`)
+  // The trash would delete diverged versions, which only a person may do.
+  for (const node of [...holdersOf(old.status), ...(old.status.retiring ?? [])]) {
+    const reports = await holders.ask(node, nameOf(old)).catch(() => {
+      throw new Error(`${node} holds the volume, and does not respond: start it, or remove it from the cluster`)
+    })
+    if (reports.some(({ diverged }) => diverged?.length))
+      throw new Error(
+        `${node} has a diverged version of ${pvc}: clone or purge it first; see skein volumes describe ${pvc}`,
+      )
+  }
+  const sizeBytes = size ? quantityValue(size) : old.spec.sizeBytes
+  if (sizeBytes < old.spec.sizeBytes)
+    throw new Error(`--size: expected at least the PVC's ${sizeText(old.spec.sizeBytes)}`)
+  await replaceablePods(client, old.spec.claim)
+  const usage = await measure(held.image.dataPath)
+  checkFit(usage, sizeBytes)
+  const slot = freeShareSlot((await client.resource(replicatedVolumes).list()).items)
+  if (old.spec.share && slot === undefined) throw new Error(`${lacksSlot}: purge one`)
+  const successor = successorOf(old, { sizeBytes, contentBytes: usage.bytes }, slot)
+  await checkSupport(context, successor.spec)
+  await client.resource(replicatedVolumes).create(successor)
 }
 
 /** A restored PV can be older than both a move away from a lost node and a conversion. The image's last primary then has the data. */
@@ -109,8 +179,9 @@ async function convertingNode(
 export async function cancel({ client }: SourceContext, pvc: string): Promise<void> {
   const { bound } = await boundClaim(client, pvc)
   const volumes = client.resource(replicatedVolumes)
-  const volume = await volumes.get(nameOf(bound)).catch(ignoreNotFound)
-  if (volume?.spec.source?.kind !== 'folder') throw new AdminRefusal(`${pvc} is not being converted`)
+  const { old, name } = await conversionNames(client, bound)
+  const volume = await volumes.get(name).catch(ignoreNotFound)
+  if (volume?.spec.source?.kind !== (old ? 'btrfs' : 'folder')) throw new AdminRefusal(`${pvc} is not being converted`)
   if (volume.status.purged) return
   if (volume.status.populated)
     throw new AdminRefusal(`the data of ${pvc} is copied already, so it is too late to cancel`)
@@ -127,7 +198,7 @@ async function runningConversion({ client }: SourceContext, name: string): Promi
   throw new Error('a cancelled conversion has not been removed yet: see skein volumes list, and try again')
 }
 
-async function begin(context: SourceContext, { claim, bound }: BoundClaim, request: ConvertRequest): Promise<void> {
+async function begin(context: SourceContext, { claim, bound }: BoundClaim, request: FolderRequest): Promise<void> {
   const { client, nodeName, storage, fills } = context
   const name = nameOf(bound)
   const [project] = projectsSharing(name, (await client.resource(persistentvolumes).list()).items)
@@ -158,13 +229,12 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
   if (request.size !== undefined && quantityValue(request.size) < requestedBytes)
     throw new Error(`--size: expected at least the PVC's ${requestedSize(claim)}`)
   await replaceablePods(client, referenceTo(claim))
-  const usedBytes = await diskUsage(folder)
-  const { items } = await client.resource(nodes).list({ resourceVersion: '0' })
-  const freeBytes = items.map((node) => volumeSupportOf(node).freeBytes)
-  const sizeBytes = request.size ? quantityValue(request.size) : defaultSize(requestedBytes, usedBytes, freeBytes)
-  checkFit(usedBytes, sizeBytes)
+  const usage = await measure(folder)
+  const sizeBytes = request.size ? quantityValue(request.size) : defaultSize(requestedBytes, usage)
+  checkFit(usage, sizeBytes)
   const volume = await preparedVolume(context, claim, storageClass, name, { kind: 'folder', path })
-  const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
+  const origin = { storageClassName: request.storageClass }
+  const spec = { ...volume.spec, sizeBytes, contentBytes: usage.bytes, origin }
   await checkSupport(context, spec)
   await client.resource(replicatedVolumes).create({ ...volume, spec, status: { ...volume.status, provisioning: true } })
 }
@@ -174,7 +244,7 @@ async function adopt(
   context: SourceContext,
   volume: ReplicatedVolume,
   record: ImageRecord,
-  request: ConvertRequest,
+  request: FolderRequest,
   path: string,
 ): Promise<void> {
   const { client, peers } = context
@@ -193,7 +263,12 @@ async function adopt(
     throw new Error('--size: the image of this volume keeps its size; enlarge the PVC afterwards')
   await prepareForVolumes(client, request.storageClass)
   await writeFile(fenceOf(path), '', { flush: true })
-  const spec = { ...volume.spec, sizeBytes, origin: { storageClassName: request.storageClass } }
+  chooseFilesystem(volume.spec, record, true)
+  const spec = {
+    ...volume.spec,
+    sizeBytes,
+    origin: { storageClassName: request.storageClass },
+  }
   await client
     .resource(replicatedVolumes)
     .create({ ...volume, spec, status: { ...volume.status, populated: true, provisioning: true } })

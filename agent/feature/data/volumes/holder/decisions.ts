@@ -2,6 +2,7 @@
 
 import type { LostWrites, VolumeState } from '../../../../../api/object/volume-kind.ts'
 import { type Choice, choose } from '../decision/choice.ts'
+import { conversionRefusal } from '../decision/conversion-fence.ts'
 import { type Evidence, inventoryOf } from '../decision/inventory.ts'
 import { withLoss } from '../decision/loss-record.ts'
 import { departureNeed, startNeed } from '../decision/needs.ts'
@@ -12,7 +13,8 @@ import type { Place, PlaceVersion } from '../shared/place.ts'
 import type { Role } from './plugin.ts'
 import type { HolderReport } from './report.ts'
 
-export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term' | 'uncheckedEpoch' | 'notes'>
+export type DiskState = Pick<ImageRecord, 'epoch' | 'primaryEpoch' | 'sealedAt' | 'term' | 'uncheckedEpoch' | 'notes'> &
+  Partial<Pick<ImageRecord, 'claim'>>
 
 export function roleOf({ primary, mirror, copies, retiring }: VolumeState, node: string): Role {
   if (primary === node) return 'primary'
@@ -56,7 +58,9 @@ export function mountRefusal(state: VolumeState, node: string, disk: DiskState |
   if (state.handover) return `it is moving to node ${state.handover.to}`
   if (!state.populated) return 'its first content is being written'
   if (disk?.primaryEpoch !== state.epoch || disk.epoch !== state.epoch) return 'this node is taking it over'
-  return isSealed(state, disk) ? 'it was stopped for a move to another node' : undefined
+  return isSealed(state, disk)
+    ? 'it was stopped for a move to another node'
+    : conversionRefusal(state, disk.claim, disk.notes)
 }
 
 /**

@@ -1,5 +1,6 @@
 /** How a primary puts the mirror below a plain image. See DESIGN.md. */
 import { sizeText } from '../control/objects.ts'
+import { conversionOf } from '../decision/conversion-fence.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import { withOutdatedMirror } from '../decision/primary-change.ts'
 import type { HeldState } from './held-state.ts'
@@ -74,7 +75,7 @@ export class PrimaryMode {
     if (layer || role !== 'primary' || seal || status.handover || status.trashedAt || parts.isShuttingDown?.())
       return false
     const isWanted = spec.prefersMirror === true || spec.mode === 'mirrored'
-    return isWanted && parts.canMirror?.() === true && this.#failure !== 'recent'
+    return isWanted && !conversionOf(status, spec.claim) && parts.canMirror?.() === true && this.#failure !== 'recent'
   }
 
   async #leadAsPossible(): Promise<number | undefined> {

@@ -16,8 +16,10 @@ import { formatAddress } from '../../../../network/address/address.ts'
 import { peerOf } from '../../../../network/inter-node/peer.ts'
 import { NftProgram, packedNft } from '../../../../network/nftables/nft-program.ts'
 import { servedVolumeOf } from '../../../../worker/model/static-pod.ts'
+import { SetupError } from '../../../../worker/volume/driver/setup-error.ts'
 import type { VolumeUsage } from '../../../../worker/volume/driver/volume-path.ts'
 import type { ShareProvider } from '../../../../worker/volume/share-mounts.ts'
+import { conversionRefusal } from '../decision/conversion-fence.ts'
 import { usageOf } from '../decision/holder-report.ts'
 import { fileServerMountOptions, fileServerPath } from '../file-server/container.ts'
 import type { HolderContext, HolderPlugin, VolumeHooks } from '../holder/plugin.ts'
@@ -75,6 +77,8 @@ export class NodeShares implements HolderPlugin, ShareProvider {
   async sourceOf(name: string): ReturnType<ShareProvider['sourceOf']> {
     const volume = this.#volume(name)
     if (!volume?.spec.share) throw new Error(`volume ${name} is not shared`)
+    const refusal = conversionRefusal(volume.status, volume.spec.claim)
+    if (refusal) throw new SetupError(`volume ${name} cannot be mounted: ${refusal}`, 'waiting')
     const isRouted = (): boolean => this.#routing?.routes.some(({ port }) => port === portOf(volume)) === true
     if (!isRouted()) await this.#reconciler.runNow()
     if (!isRouted()) throw new Error(this.#error ?? 'this node has no route to its file server yet')

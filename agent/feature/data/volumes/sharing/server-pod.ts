@@ -4,6 +4,7 @@ import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { readManifest } from '../../../../worker/manifest/manifest.ts'
 import { servedVolumeAnnotation } from '../../../../worker/model/static-pod.ts'
+import { conversionOf } from '../decision/conversion-fence.ts'
 import { sharePorts } from '../decision/sharing.ts'
 import { fileServerContainer } from '../file-server/container.ts'
 
@@ -12,6 +13,7 @@ export const portOf = ({ spec }: ReplicatedVolume): number => sharePorts[0] + sp
 /** A server that shuts down stops its file server itself, after its own clients. */
 export function isServedBy({ spec, status }: ReplicatedVolume, node: string): boolean {
   if (!spec.share || status.primary !== node || !status.populated || status.trashedAt || status.purged) return false
+  if ((conversionOf(status, spec.claim)?.stage ?? 'stopping') !== 'stopping') return false
   return !status.handover || status.handover.shutdownOf !== undefined
 }
 

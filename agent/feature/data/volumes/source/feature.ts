@@ -5,7 +5,7 @@ export const volumeSources = defineFeature({
   name: 'volumes-sources',
   state: () => import('../snapshot/state.ts'),
   controllers: () => import('../snapshot/controllers.ts'),
-  warnings: () => [import('./warnings.ts')],
+  warnings: () => [import('./warnings.ts'), import('./risks.ts')],
   load: () => import('./start.ts'),
   edge: { note: 'Has no volume snapshots or clones.' },
 })

@@ -1,6 +1,7 @@
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
-import { Conversion } from '../convert/conversion.ts'
 import { releaseForgottenFolders } from '../convert/forgotten.ts'
+import { BtrfsConversion, noteConversion, type Readers } from '../convert/from-btrfs.ts'
+import { FolderConversion } from '../convert/from-folder.ts'
 import type { HeldVolume, HolderContext, StartPlugin, VolumeHooks } from '../holder/plugin.ts'
 import type { Fills, ReportProgress } from './fill/fills.ts'
 import { temporaryPrefix } from './fill/temporary-snapshot.ts'
@@ -15,22 +16,27 @@ export const startSources: StartPlugin = (context) => {
   readVolumeCall.serveBytes(context.node.attribution.tunnels(context.peers.tunnels, 'backups'), (source) =>
     readVolume(context, source),
   )
+  const readers: Readers = new Map()
   fills.holder = context
   fills.holderStarted.resolve()
   return {
     ...releaseForgottenFolders(context, context.node.localApi.client('system:skein:volume-sources')),
-    hold: (held) => hooksOf(context, held, fills),
+    hold: (held) => hooksOf(context, held, fills, readers),
   }
 }
 
-function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills): VolumeHooks {
+function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills, readers: Readers): VolumeHooks {
   const client = withSiteVolumes(context.node.localApi.client('system:skein:volume-sources'), context.node.siteLogs)
   const progress: ReportProgress = (...step) => fills.report(held.name, ...step)
-  const conversion = new Conversion(context, held, client, fills)
+  const origin = held.volume.spec.source
+  const conversion =
+    origin?.kind === 'btrfs'
+      ? new BtrfsConversion(context, held, client, fills, origin.volume, readers)
+      : new FolderConversion(context, held, client, fills)
   const fill = async (signal: AbortSignal): Promise<void> => {
     const { source } = held.volume.spec
     if (!source) return held.image.createData()
-    if (source.kind === 'folder') return conversion.copy(progress, signal)
+    if (source.kind === 'folder' || source.kind === 'btrfs') return conversion.copy(progress, signal)
     if (source.kind !== 'backup') return fillFromVolume(context, held, source, progress, signal)
     if (!(await fillFromBackup(held, source, await fills.restoreBackup.promise, progress, signal))) await fill(signal)
   }
@@ -42,6 +48,7 @@ function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills): Volume
         throw error
       }),
     async reconcile() {
+      await noteConversion(held)
       await conversion.finish()
       isClean &&= held.image.isMounted
       if (!held.image.isMounted || held.role === 'orphan' || !held.volume.status.populated) return
@@ -51,6 +58,7 @@ function hooksOf(context: HolderContext, held: HeldVolume, fills: Fills): Volume
       isClean = true
       await reconcileSnapshots(held, context.nodeName, client)
     },
+    release: async () => readers.get(held.name)?.(),
     stop: () => conversion.stop(),
   }
 }

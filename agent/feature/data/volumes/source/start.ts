@@ -1,4 +1,5 @@
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
+import { type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import type { Membership } from '../../../../../mesh/identity/membership.ts'
 import type { Mesh } from '../../../../../mesh/node/index.ts'
 import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
@@ -15,6 +16,7 @@ import { Fills } from './fill/fills.ts'
 import { cloneStream, convertStream } from './fill/peer-rpc.ts'
 import { type ReplicatedData, replicatedData } from './fill/replicated-data.ts'
 import { cancelConversionCall, cloneCall, conversionCandidatesCall, convertCall, definitionsCall } from './fill/rpc.ts'
+import { volumeOnBtrfs } from './risks.ts'
 import { volumeSnapshotOrphaned } from './warnings.ts'
 
 interface Needs {
@@ -64,6 +66,11 @@ export async function start({
   return {
     gives: { fills: context.fills, replicatedData: replicatedData(context) },
     warnings: () => (context.fills.holder?.allHeld() ?? []).flatMap(orphanedSnapshots),
+    risks() {
+      const all = localApi.registry.view().list(replicatedVolumes) as unknown as ReplicatedVolume[]
+      const old = all.filter(({ spec, status }) => !spec.filesystem && !status.trashedAt && !status.provisioning)
+      return { risks: old.map((volume) => volumeOnBtrfs(volume)) }
+    },
     admin: [
       handle(definitionsCall, async () => ({
         created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),

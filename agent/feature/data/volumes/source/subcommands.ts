@@ -1,4 +1,3 @@
-import { protectedClassName } from '../../../../../api/object/volume-kind.ts'
 import { askNode, nodeItems, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import {
   type CommandContext,
@@ -41,10 +40,8 @@ async function conversionsOf(flags: ConvertFlags, pvc: string | undefined): Prom
   if ((all && cancel) || ((all || cancel) && (storageClass ?? size) !== undefined))
     throw new CommandError(`${all ? '--all' : '--cancel'} cannot be combined with the other flags`, usageStatus)
   if (cancel) return []
-  if (pvc !== undefined && storageClass) return [{ pvc, storageClass, size }]
+  if (pvc !== undefined) return [{ pvc, storageClass, size }]
   const { requests, isUpgradeConfirmed } = await askNode(flags, conversionCandidatesCall)
-  if (pvc !== undefined)
-    return [{ pvc, storageClass: protectedClassName, ...requests.find((one) => one.pvc === pvc), size }]
   if (isUpgradeConfirmed) return requests
   throw new CommandError('--all needs a confirmed upgrade: run skein upgrade confirm')
 }
@@ -93,7 +90,7 @@ const convert: Subcommand<ConvertFlags> = {
       )
       .option(
         '--size <quantity>',
-        'size of the new volume, which is enforced (default: the size of the PVC, or twice its data if that is more)',
+        'size of the new volume, which is enforced (default: the size of the PVC, or twice the data of a folder if that is more)',
       )
       .option('--cancel', 'stop a running conversion, and keep the former volume')
   },
@@ -102,10 +99,10 @@ const convert: Subcommand<ConvertFlags> = {
     if (requests.length === 0) return []
     return [
       `restart the pods that use ${given ?? 'these PVCs'} once, even if a PodDisruptionBudget never allows that`,
-      `enforce ${flags.size ? `a size of ${flags.size}` : "the PVC's size, or twice the size of its data if that is more and fits"}`,
+      `enforce ${flags.size ? `a size of ${flags.size}` : "the PVC's size, or twice the data of a folder if that is more"}`,
       ...requests.map(
         ({ pvc, storageClass }) =>
-          `replace the volume of ${pvc} with one of the class ${storageClass}, which cannot be undone`,
+          `replace the volume of ${pvc} with a new one${storageClass ? ` of the class ${storageClass}` : ''}, which cannot be undone`,
       ),
     ]
   },

@@ -132,7 +132,7 @@ export function planProtection(
       if (bare) obstacles.push(`PVC ${name}: no controller would restart the pod ${nameOf(bare)}, so delete it first`)
       plan.conversions.push(keyOf(claim))
       plan.steps.push(
-        `convert the PVC ${name} to a volume with ${replica}, which restarts its pods once and enforces a size of ${requestedSize(claim)}, or twice its data if that is more and fits`,
+        `convert the PVC ${name} to a volume with ${replica}, which restarts its pods once and enforces a size of ${requestedSize(claim)}, or twice its data if that is more`,
       )
     } else if (!Bun.deepEquals(policy, volume.spec.policy)) {
       plan.policies.set(nameOf(volume), policy)

@@ -5,7 +5,7 @@ import type { CloneRequest, ConvertRequest, FillUpdate } from './rpc.ts'
 export const convertStream = new PeerStream<ConvertRequest, FillUpdate>({
   purpose: 'volume-convert',
   maxLineBytes: 16 * 1024,
-  encodeRequest: ({ pvc, storageClass, size = '' }) => ({ pvc, storageClass, size }),
+  encodeRequest: ({ pvc, storageClass = '', size = '' }) => ({ pvc, storageClass, size }),
   decodeRequest: ({ pvc = '', storageClass = '', size }) => ({ pvc, storageClass, size: size || undefined }),
   encodeItem: (update) => JSON.stringify(update),
   decodeItem: (line) => JSON.parse(line),

@@ -14,7 +14,7 @@ export const definitionsCall = adminCall('volumes-definitions').returns<{ create
 
 export const convertCall = adminCall('volumes-convert', {
   pvc: field.string,
-  storageClass: field.string,
+  storageClass: optionalText,
   size: optionalText,
 })
   .logs('pvc', 'storageClass', 'size')
