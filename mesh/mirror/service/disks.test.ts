@@ -1,7 +1,7 @@
 /** Real mirror processes on disks that are damaged, full or failing. */
 import { expect, setDefaultTimeout, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
-import { readFile, stat, symlink } from 'node:fs/promises'
+import { readFile, rm, stat, statfs, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { output } from '../../../test/lab/command.ts'
 import { SmallDisk } from '../../../test/lab/small-disk.ts'
@@ -57,12 +57,23 @@ test('a full disk holds a write until there is space, and a failed disk stays st
   await createMetadata(files, { volumeId: 'v', isConsistent: true, isAlone: true })
   await a.control.request('openPrimary', 'v', { ...files, epoch: 1 })
 
+  await overwrite(files.device, 4 << 20, randomBytes(4096))
+  // The rest of the disk is the agent's, but a block that the image has can be overwritten.
+  const { bavail, bsize } = await statfs(directory)
+  await output(['fallocate', '--length', `${bavail * bsize - 200_000}`, join(directory, 'other')])
+  await Bun.sleep(1000)
+  await overwrite(files.device, 4 << 20, randomBytes(4096))
+  const small = overwrite(files.device, 5 << 20, randomBytes(4096))
+  await a.untilStatus('v', { isDiskFull: true })
+  await rm(join(directory, 'other'))
+  await small
+
   await disk.fill()
   const waiting = overwrite(files.device, 0, randomBytes(1 << 20))
   await a.untilStatus('v', { isDiskFull: true })
   await disk.free()
   await waiting
-  await output(['fallocate', '--punch-hole', '--length', '1M', files.device])
+  await output(['fallocate', '--punch-hole', '--length', '8M', files.device])
   expect((await stat(files.image)).blocks).toBe(0)
 
   disk.shutDown()

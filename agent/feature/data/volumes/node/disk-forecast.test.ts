@@ -8,6 +8,6 @@ test.each([
   ['the volumes fit even when they are full', 190, 100, 400, false, false],
   ['a deleted volume does not grow', 190, 0, 5000, true, false],
 ])('the risk of a full disk: %s', (_, freeBytes, grownBytes, fileBytes, isTrashed, expected) => {
-  const images = [{ pvc: 'shop/db', isTrashed, fileBytes, allocatedBytes: 300 }]
+  const images = [{ volume: 'v', pvc: 'shop/db', isTrashed, fileBytes, allocatedBytes: 300 }]
   expect(isAtRisk({ freeBytes, totalBytes: 1000, grownBytes, images })).toBe(expected)
 })

@@ -7,6 +7,7 @@ import { bytesText } from '../shared/text.ts'
 import { volumesOutgrowDisk, volumeWritesWait } from './warnings.ts'
 
 export interface ImageSpace {
+  volume: string
   pvc: string
   isTrashed: boolean
   fileBytes: number
@@ -18,6 +19,7 @@ export interface DiskFacts {
   totalBytes: number
   /** Of all images, within the last day. */
   grownBytes: number
+  /** The largest first. */
   images: ImageSpace[]
 }
 
@@ -34,7 +36,7 @@ export function isAtRisk({ freeBytes, totalBytes, grownBytes, images }: DiskFact
 }
 
 function usageText({ freeBytes, images }: DiskFacts): string {
-  const largest = images.toSorted((a, b) => b.allocatedBytes - a.allocatedBytes).slice(0, 3)
+  const largest = images.slice(0, 3)
   const names = largest.map((one) => `${one.pvc} (${bytesText(one.allocatedBytes)}${one.isTrashed ? ', deleted' : ''})`)
   const trashed = images.filter(({ isTrashed }) => isTrashed)
   return `${bytesText(freeBytes)} are free, the largest volumes are ${names.join(', ')}, and the trash holds ${bytesText(sumOf(trashed, 'allocatedBytes'))}`
@@ -55,8 +57,9 @@ export class DiskForecast {
     const facts = this.#facts
     if (!facts) return []
     const waiting = this.allHeld().filter(waitsForSpace)
-    if (waiting.length > 0) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts))]
-    return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts))] : []
+    const trashed = facts.images.find(({ isTrashed }) => isTrashed)?.volume
+    if (waiting.length > 0) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts), trashed)]
+    return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts), trashed)] : []
   }
 
   /** Never rejects. One measurement at a time, because the disk may hang. */
@@ -72,6 +75,7 @@ export class DiskForecast {
     const found = await Promise.allSettled(this.allHeld().map(spaceOf))
     const images = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
     if (images.length === 0) return undefined
+    images.sort((a, b) => b.allocatedBytes - a.allocatedBytes)
     const { bavail, blocks, bsize } = await statfs(this.directory)
     const [hour, usedBytes] = [Math.floor(performance.now() / hourMs), sumOf(images, 'allocatedBytes')]
     if (!this.#hourly.has(hour)) this.#hourly.set(hour, usedBytes)
@@ -84,5 +88,6 @@ export class DiskForecast {
 const pvcOf = ({ volume: { spec } }: HeldState): string => `${spec.claim.namespace}/${spec.claim.name}`
 
 async function spaceOf(held: HeldState): Promise<ImageSpace> {
-  return { pvc: pvcOf(held), isTrashed: Boolean(held.volume.status.trashedAt), ...(await held.image.diskUsage()) }
+  const isTrashed = held.volume.status.trashedAt !== undefined
+  return { volume: held.name, pvc: pvcOf(held), isTrashed, ...(await held.image.diskUsage()) }
 }

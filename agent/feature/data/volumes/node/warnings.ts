@@ -28,9 +28,6 @@ export const storageNetworkMissing = defineWarning(
   (network: string) => ({ text: `this server has no working interface in the storage network ${network}` }),
 )
 
-const freeingSpace =
-  'delete files in the largest volumes, run skein volumes purge for deleted ones, free other space, or enlarge the disk'
-
 export const volumesOutgrowDisk = defineWarning(
   {
     code: 'volumes-outgrow-disk',
@@ -41,7 +38,10 @@ export const volumesOutgrowDisk = defineWarning(
       "The PVCs' sizes exceed the disk, and less than 20% of it is free, or less than twice the volumes' growth of the last day.",
     remedy: 'Delete files in the largest volumes, purge deleted volumes, free other space, or enlarge the disk.',
   },
-  (usage: string) => ({ text: `the volumes of this node can fill its disk: ${usage}`, remedy: freeingSpace }),
+  (usage: string, trashed?: string) => ({
+    text: `the volumes of this node can fill its disk: ${usage}`,
+    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete files in the largest volumes, free other space, or enlarge the disk`,
+  }),
 )
 
 export const volumeWritesWait = defineWarning(
@@ -53,8 +53,8 @@ export const volumeWritesWait = defineWarning(
     summary: "Writes to volumes wait, because the node's disk is full. No write is lost.",
     remedy: 'Purge deleted volumes, free other space, or enlarge the disk. The writes then continue automatically.',
   },
-  (pvcs: readonly string[], usage: string) => ({
+  (pvcs: readonly string[], usage: string, trashed?: string) => ({
     text: `writes to ${pvcs.slice(0, 3).join(', ')}${pvcs.length > 3 ? ' and more PVCs' : ''} wait for disk space: ${usage}`,
-    remedy: 'run skein volumes purge for deleted volumes, free other space, or enlarge the disk; no write is lost',
+    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}free other space, or enlarge the disk; no write is lost`,
   }),
 )
