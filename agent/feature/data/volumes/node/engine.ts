@@ -13,6 +13,7 @@ import { withSiteVolumes } from '../../../../control/volume-state/client.ts'
 import { withOwnRecord } from '../../../../control/volume-state/copies.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { type FilesystemPrograms, unpackFilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
+import { FreezeWatch } from '../../../../worker/host/freeze/freeze-watch.ts'
 import type { VolumeProvider } from '../../../../worker/volume/replicated/replicated-mounts.ts'
 import { usageOf } from '../decision/holder-report.ts'
 import { possibleHolders } from '../decision/possible-holders.ts'
@@ -128,7 +129,9 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       for (const held of own.holders.values()) held.wake()
     },
   )
+  const freezeWatch = new FreezeWatch([node.directory.root, node.directory.volumeImages], log)
   const changed = ({ metadata, spec: { source } }: ReplicatedVolume) => {
+    freezeWatch.start()
     own.changed(metadata!.name!)
     // A volume in the trash is mounted only while another volume is filled from it.
     const origin = source && 'volume' in source ? own.holders.get(source.volume) : undefined
@@ -166,6 +169,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       await shutdown.beforeAgentStops().catch(warn)
       unsubscribe()
       keeper.stop()
+      freezeWatch.stop()
       storageNetwork.stop()
       informer.stop()
       const stopped = Promise.all([
