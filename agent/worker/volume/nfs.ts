@@ -13,15 +13,24 @@ const turns = new KeyedMutex()
 export const nfsFolder = (kubelet: string, uid: string): string =>
   join(kubelet, 'pods', uid, 'volumes/kubernetes.io~nfs')
 
-/** Mounts an NFS share unless it is mounted. Uses the host's mount.nfs if there is one, else the kernel directly. */
-export function mountNfs(source: NFSVolumeSource, options: readonly string[], target: string): Promise<void> {
-  return turns.run(target, () => mountShare(source, options, target))
+/**
+ * Mounts an NFS share unless it is mounted. Uses the host's mount.nfs if there is one, else the kernel directly.
+ * @param prefix precedes the command `mount`
+ */
+export function mountNfs(
+  source: NFSVolumeSource,
+  options: readonly string[],
+  target: string,
+  prefix: string[] = [],
+): Promise<void> {
+  return turns.run(target, () => mountShare(source, options, target, prefix))
 }
 
 async function mountShare(
   { server, path }: NFSVolumeSource,
   options: readonly string[],
   target: string,
+  prefix: string[],
 ): Promise<void> {
   if (isMounted(target)) return
   const host = server.replace(/^\[(.*)\]$/, '$1')
@@ -30,7 +39,7 @@ async function mountShare(
   mkdirSync(target, { recursive: true, mode: 0o750 })
   const share = `${isIPv6(host) ? `[${host}]` : host}:${path}`
   const mount = (...own: string[]) =>
-    runHostCommand(['mount', '-t', 'nfs', '-o', [...own, ...options].join(), share, target], timeoutMs)
+    runHostCommand([...prefix, 'mount', '-t', 'nfs', '-o', [...own, ...options].join(), share, target], timeoutMs)
   // The pod tries again, and says why meanwhile.
   if (existsSync('/sbin/mount.nfs')) return mount('retry=0')
   const address = `addr=${(await lookup(host, { order: 'ipv4first' })).address}`

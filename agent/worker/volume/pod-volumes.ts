@@ -309,7 +309,7 @@ export class PodVolumes {
     // A pod keeps the kind of mount that it has.
     const isShared =
       shares.has(uid, name) || (shares.provider?.isShared(name) && !replicated.podsOf(name).includes(uid))
-    const mounted = await (isShared ? shares : replicated).mount(uid, volume, isReadOnly)
+    const mounted = await (isShared ? shares.mount(pod, volume, isReadOnly) : replicated.mount(uid, volume, isReadOnly))
     if (mounted.readOnly) return mounted
     const [remote, users] = isShared
       ? [remoteFiles, { ...this.#options, runningPods: () => shares.provider?.runningClients(name) ?? [] }]

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NFSVolumeSource, PersistentVolume, Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import { withHostName } from '../../../mesh/program/host-name.ts'
 import { tryProgram } from '../../../mesh/program/program.ts'
 import { mountsBelow } from '../host/mount.ts'
 import { SetupError } from './driver/setup-error.ts'
@@ -64,8 +65,8 @@ export class ShareMounts {
     })
   }
 
-  async mount(uid: string, { metadata, spec }: PersistentVolume, isReadOnly: boolean): Promise<VolumePath> {
-    const name = metadata!.name!
+  async mount(pod: Pod, { metadata, spec }: PersistentVolume, isReadOnly: boolean): Promise<VolumePath> {
+    const [uid, name] = [pod.metadata!.uid!, metadata!.name!]
     if (spec!.csi!.volumeHandle !== name) throw new Error(`PV ${name} must have the same name as its volumeHandle`)
     const given = (spec!.mountOptions ?? []).flatMap((list) => list.split(','))
     // It throws for an option that replicated volumes do not support.
@@ -78,7 +79,8 @@ export class ShareMounts {
       if (!this.provider) throw new SetupError(`volume ${name} is not available on this node yet`, 'waiting')
       const source = await this.provider.sourceOf(name)
       try {
-        await mountNfs(source, [...source.options, ...own], path)
+        // The server takes two clients with one host name for the same client, and grants both the same lock.
+        await mountNfs(source, [...source.options, ...own], path, await withHostName(pod.spec!.nodeName!))
         this.provider.mounted()
       } catch (error) {
         const message = `its file server cannot be mounted (see skein health): ${(error as Error).message}`

@@ -39,6 +39,7 @@ const directory = folder('workspace')
 const program = await unpackRestic(payload, join(directory, 'program'))
 const { signal } = new AbortController()
 const restic = new Restic({
+  nodeName: 'node',
   program: async () => program,
   password: () => 'password',
   directory,

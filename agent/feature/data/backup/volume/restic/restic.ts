@@ -1,6 +1,7 @@
 import { mkdtemp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { printable } from '../../../../../../mesh/logger/printable.ts'
+import { withHostName } from '../../../../../../mesh/program/host-name.ts'
 import { startProgram } from '../../../../../../mesh/program/program.ts'
 import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
 import { linesOf } from '../../../../../framework/admin-socket/client.ts'
@@ -9,6 +10,8 @@ import { confined, unconfined } from './placement.ts'
 import { serveRest } from './rest-server.ts'
 
 export interface ResticOptions {
+  /** Names the owner of a lock. restic takes a lock with its own host name and an unknown PID for stale. */
+  nodeName: string
   program(): Promise<string>
   password(keyId: string | undefined): string
   /** For restic's cache and temporary files. */
@@ -104,6 +107,7 @@ export class Restic {
     const { directory, socketDirectory } = this.#options
     const password = this.#options.password(files.keyId)
     const program = await this.#options.program()
+    const naming = await withHostName(this.#options.nodeName)
     const failure = new AbortController()
     const signal = AbortSignal.any([failure.signal, this.#options.signal, options.signal ?? failure.signal])
     signal.throwIfAborted()
@@ -124,7 +128,7 @@ export class Restic {
       PWD: '/proc/self/cwd',
     }
     try {
-      const command = [...placement.command, ...commonFlags, ...args]
+      const command = [...naming, ...placement.command, ...commonFlags, ...args]
       const { cwd = directory } = options
       const child = startProgram(command, { cwd, env, signal, killSignal: 'SIGKILL', stderr: 'pipe' })
       const [output, reason, code] = await Promise.all([
