@@ -2,13 +2,14 @@
  * Preloaded into NFS-Ganesha, mainly so that every change is on disk before its reply is sent.
  *
  * NFS requires that of all operations but WRITE, so a client's fsync of a directory sends nothing.
- * Ganesha 6.5 syncs only file contents, and btrfs ignores the mount option `dirsync`. A power cut would therefore undo
- * renames, remove open files, and lose the recovery records that let clients keep their locks.
+ * Ganesha 6.5 syncs only file contents. A power cut would therefore undo renames, remove open files, and lose the
+ * recovery records that let clients keep their locks.
  *
  * The VFS back end runs a request and sends its reply on one thread.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <stdarg.h>
@@ -108,16 +109,50 @@ AFTER(fchownat, (int dir, path name, uid_t user, gid_t group, int flags), (dir, 
 AFTER(utimensat, (int dir, path name, const struct timespec times[2], int flags), (dir, name, times, flags),
       needs_syncfs = true)
 
-/* Ganesha uses these only for recovery records. */
-AFTER(mkdir, (path name, mode_t mode), (name, mode), needs_syncfs = true)
-AFTER(rmdir, (path name), (name), needs_syncfs = true; __atomic_store_n(&has_changed_records, true, __ATOMIC_SEQ_CST))
+/*
+ * A recovery record is an empty directory, for which a full volume has no block or inode. A client without a record
+ * would lose its locks in the next failover, so spare directories are created in advance. A client needs up to two.
+ */
+#define SPARE_COUNT 32
+#define SPARE_PATH "/state/spare-%d"
+
+static void create_spares(void) {
+  char spare[32];
+  for (int i = 0; i < SPARE_COUNT; i++) {
+    snprintf(spare, sizeof spare, SPARE_PATH, i);
+    if (NEXT(mkdir)(spare, 0700) < 0 && errno != EEXIST) return;
+  }
+}
+
+static int take_spare(path name) {
+  char spare[32];
+  for (int i = 0; i < SPARE_COUNT; i++) {
+    snprintf(spare, sizeof spare, SPARE_PATH, i);
+    if (renameat2(AT_FDCWD, spare, AT_FDCWD, name, RENAME_NOREPLACE) == 0) return 0;
+    if (errno != ENOENT) return -1;
+  }
+  errno = ENOSPC;
+  return -1;
+}
+
+/* Ganesha uses these two only for recovery records. */
+int mkdir(path name, mode_t mode) {
+  int result = NEXT(mkdir)(name, mode);
+  if (result == 0) create_spares();
+  else if (errno == ENOSPC) result = take_spare(name);
+  if (result == 0) needs_syncfs = true;
+  return result;
+}
+
+AFTER(rmdir, (path name), (name), create_spares(); needs_syncfs = true;
+      __atomic_store_n(&has_changed_records, true, __ATOMIC_SEQ_CST))
 
 int openat64(int dir, path name, int flags, ...) {
   va_list rest;
   va_start(rest, flags);
   int fd = NEXT(openat64)(dir, name, flags, flags & O_CREAT ? va_arg(rest, mode_t) : 0);
   va_end(rest);
-  /* On btrfs, the fsync of a new file also stores its name. */
+  /* On ext4 and btrfs, the fsync of a new file also stores its name. */
   if (fd >= 0 && flags & (O_CREAT | O_TRUNC)) remember(fd);
   return fd;
 }

@@ -18,7 +18,7 @@ const serverPod = (name: string, port: number) => ({
   metadata: { name },
   spec: {
     hostNetwork: true,
-    containers: [fileServerContainer({ volumeName: name, serverId: name, address: '127.0.0.1', port })],
+    containers: [fileServerContainer({ volumeName: name, serverId: name, exportId: 1, address: '127.0.0.1', port })],
     volumes: [claimed(name)],
   },
 })
@@ -38,7 +38,7 @@ test('a node runs the file server without a registry, and only on a volume image
   ])
   const [top] = imagesOn(node)
   expect(readdirSync(join(top!, 'data'))).toEqual([])
-  expect(readdirSync(join(top!, '.file-server'))).toContain('v4recov')
+  expect(readdirSync(join(top!, '.file-server'))).toContainValues(['v4recov', 'spare-31'])
 
   // After an upgrade, the clients in an earlier release's recovery records must be able to reclaim their locks.
   await node.kubectl(['delete', 'pod', 'image'])

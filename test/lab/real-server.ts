@@ -7,7 +7,7 @@ import { quote } from './machine/ssh.ts'
 import { Machine, type MachineOptions } from './machine.ts'
 import { Server } from './server.ts'
 
-export type RealHost = Partial<Omit<MachineOptions, 'name' | 'hostname' | 'init' | 'lan'>>
+export type RealHost = Partial<Omit<MachineOptions, 'name' | 'init' | 'lan'>>
 
 export const installedData = '/var/lib/skein'
 
@@ -47,7 +47,7 @@ route add default via 192.168.${number}.1\n`,
       diskGigabytes: 16,
       ...options,
       name: this.name,
-      hostname: this.name,
+      hostname: options.hostname ?? this.name,
       init: 'systemd',
       lan: { router: this.host, number, last },
       files: { '/usr/local/bin/skein': this.executable, '/etc/skein': this.configDirectory, ...options.files },
@@ -107,6 +107,7 @@ route add default via 192.168.${number}.1\n`,
       return
     }
     const all = [...this.flags, ...flags]
+    if (this.#machineOptions.hostname !== this.name) all.push('--name', this.name)
     if (!this.#isInstalled && !all.includes('--join')) all.unshift('--recovery-key-file', '/root/skein-recovery-key')
     await this.machine.output(`skein install --wait ${quote(all)}`, 900_000)
     this.#isInstalled = true

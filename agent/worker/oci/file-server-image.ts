@@ -4,7 +4,7 @@ import type { ServedImage } from './registry.ts'
 
 /**
  * NFS-Ganesha, for shared volumes. It exports /export as /SERVER_ID, keeps its recovery records in /state, and reads the variables
- * SERVER_ID, ADDRESS and PORT. Each node serves the image from its own executable.
+ * SERVER_ID, EXPORT_ID, ADDRESS and PORT. Each node serves the image from its own executable.
  */
 export const fileServerImageName = 'skein.local/file-server:1'
 
@@ -46,7 +46,7 @@ NFS_KRB5 { Active_krb5 = false; }
 DIRECTORY_SERVICES { DomainName = skein.local; Idmapping_Active = false; }
 LOG { COMPONENTS { DBUS = FATAL; IDMAPPER = CRIT; } }
 EXPORT {
-  Export_Id = 1;
+  Export_Id = \${EXPORT_ID:-1};
   Path = /export;
   Pseudo = "/$SERVER_ID";
   Protocols = 4;

@@ -40,7 +40,7 @@ const directoryDelegations = '/sys/module/nfsv4/parameters/directory_delegations
 
 export const isShareMount = (path: string): boolean => path.includes(`/${folder}/`)
 
-/** `broken`: the server responds with an error, as it does after a copy was promoted. */
+/** `broken`: the server responds with an error, as it does after a promotion with loss. */
 export async function probeMount(path: string, timeoutMs: number): Promise<'working' | 'broken' | 'silent'> {
   const { exitCode } = await tryProgram(['stat', '-f', path], { timeoutMs })
   return exitCode === null ? 'silent' : exitCode === 0 ? 'working' : 'broken'

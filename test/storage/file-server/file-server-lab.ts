@@ -13,7 +13,7 @@ import { Host } from '../../lab/host.ts'
 import { Machine, type MachineOptions } from '../../lab/machine.ts'
 
 export const serverAddress = '192.168.9.1'
-const settings = { volumeName: 'data', serverId: 'uploads', address: serverAddress, port: 20490 }
+const settings = { volumeName: 'data', serverId: 'uploads', exportId: 1, address: serverAddress, port: 20490 }
 
 /** Unpacks the image's layers into `root`, and returns its entry point. */
 export async function unpackImage(root: string): Promise<string[]> {
@@ -33,7 +33,7 @@ export async function unpackImage(root: string): Promise<string[]> {
   return JSON.parse(`${await read(config.digest)}`).config.Entrypoint
 }
 
-/** Runs the container as a runtime would, with its capabilities. The argument is the directory of a mounted volume image. */
+/** Runs the container as a runtime would, with its capabilities. The arguments are a mounted image and, optionally, the export's ID. */
 export function containerScript(root: string, entrypoint: string[]): string {
   const { env, securityContext } = fileServerContainer(settings)
   const capabilities = securityContext!.capabilities!.add!.map((name) => `+${name.toLowerCase()}`)
@@ -46,6 +46,7 @@ export function containerScript(root: string, entrypoint: string[]): string {
     # The cut-down capabilities would not allow chroot.
     mkdir -p host; pivot_root . host; cd /
     export ${env!.map(({ name, value }) => `${name}=${value}`).join(' ')}
+    EXPORT_ID=\${2:-$EXPORT_ID}
     libraries=$(echo /host/usr/lib/*-linux-gnu)
     exec $libraries/ld-linux-*.so.? --library-path $libraries /host/usr/bin/setpriv --no-new-privs \\
       --bounding-set -all,${capabilities.join()} ${entrypoint.join(' ')}`
@@ -71,7 +72,7 @@ export class FileServerLab {
     for (let last = 1; last <= clientCount + 1; last++) {
       const name = `host${last}`
       const files = { '/image.tar': `${root}.tar`, '/container.sh': `${root}.sh` }
-      const software = { files, services: ['btrfs-progs', 'nfs-kernel-server'], init: 'none' } as const
+      const software = { files, services: ['e2fsprogs', 'nfs-kernel-server'], init: 'none' } as const
       const lan = { router, number: 9, last }
       this.machines.push(await Machine.create({ name, hostname: name, lan, memoryMb: 768, ...software, ...options }))
     }
@@ -79,20 +80,21 @@ export class FileServerLab {
     await this.server.output('mkdir /image; tar -xf /image.tar -C /image; sync')
   }
 
-  /** Creates the file /NAME.img with an empty btrfs, and mounts it at /NAME. */
+  /** Creates the file /NAME.img with an ext4 that has only `data`, and mounts it at /NAME. */
   async createImage(name: string, size: string): Promise<void> {
     await this.server.output(`set -e; fallocate -l ${size} /${name}.img
-      mkfs.btrfs --quiet --nodiscard --metadata single --nodesize 4096 /${name}.img; sync`)
+      mkfs.ext4 -q -b 4096 -m 0 -N 50000 -E nodiscard /${name}.img; sync`)
     await this.mountImage(name)
+    await this.server.output(`mkdir -m 777 /${name}/data; sync`)
   }
 
   async mountImage(name: string): Promise<void> {
-    await this.server.output(`modprobe -a loop btrfs; mount --mkdir -o loop,noatime,nodiscard /${name}.img /${name}`)
+    await this.server.output(`modprobe -a loop ext4; mount --mkdir -o loop,noatime,nodiscard /${name}.img /${name}`)
   }
 
   /** Resolves when it listens. */
-  async serve(name: string): Promise<void> {
-    await this.server.output(`setsid unshare --mount bash /container.sh /${name} </dev/null >>/server.log 2>&1 &
+  async serve(name: string, exportId = settings.exportId): Promise<void> {
+    await this.server.output(`setsid unshare --mount bash /container.sh /${name} ${exportId} </dev/null >>/server.log 2>&1 &
       until ss -Hltn | grep -q :${settings.port}; do kill -0 $! || { tail -40 /server.log; exit 1; }; sleep 0.2; done
       echo $! > /server.pid`)
   }

@@ -1,5 +1,5 @@
 /**
- * The file server of shared volumes compared with the kernel's NFS server, on the same two hosts and the same btrfs.
+ * The file server of shared volumes compared with the kernel's NFS server, on the same two hosts and the same ext4.
  * The argument is the number of alternating pairs. A ratio is the median of the pairs.
  */
 import '../../lab/needs-root.ts'
@@ -35,7 +35,7 @@ try {
   // User-Mode Linux would slow the system calls of only one of the servers.
   await lab.open(1, { qemu: {} })
   await lab.createImage('a', '2G')
-  await lab.server.output(`set -e; btrfs subvolume create /a/data; btrfs subvolume create /a/kernel
+  await lab.server.output(`set -e; mkdir /a/kernel
     mkdir -p /run/rpcbind; modprobe nfsd; mount -t nfsd nfsd /proc/fs/nfsd
     exportfs -o rw,sync,no_root_squash,no_subtree_check,fsid=0 '*:/a/kernel'
     (rpcbind; rpc.mountd; rpc.nfsd --grace-time 10 --lease-time 10 16) >/dev/null 2>&1`)

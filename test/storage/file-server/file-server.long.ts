@@ -17,7 +17,6 @@ beforeAll(async () => {
   one = lab.machines[1]!
   two = lab.machines[2]!
   await lab.createImage('a', '600M')
-  await lab.server.output('btrfs subvolume create /a/data; chmod 777 /a/data; sync')
   await lab.serve('a')
 })
 afterAll(() => lab.remove())
@@ -143,25 +142,29 @@ test('its memory is below 60 MB again after large writes and a large listing', a
   expect(await one.output('ls -U /v/many | wc -l')).toBe('40000')
   await until('the server has freed its buffers', async () => (await lab.residentMb()) < 60, 60_000)
   console.log(`the server has ${await lab.residentMb()} MB`)
-  await lab.server.output('rm -r /a/data/many; btrfs filesystem sync /a')
+  await lab.server.output('rm -r /a/data/many; sync')
 })
 
-test('a full volume gives clients an error, and its server still restarts and recovers locks', async () => {
+test('a full volume gives clients an error, and its server still records new clients and recovers locks', async () => {
+  await one.output('umount /v')
+  await lab.server.until('ls /a/state/v4recov/* | grep -c host2 || true', /^0$/)
+  await two.output('mkdir /v/rest; touch /v/full')
+  expect((await two.run('dd if=/dev/zero of=/v/large bs=1M count=700 conv=fsync')).stdout).toContain('No space left')
+  // A failed write leaves a few free blocks.
+  const fillUp = () => lab.server.output('sync; while mktemp -d -p /a/data/rest; do :; done; sync')
+  await fillUp()
+  await lab.mount(one, '/v')
   await holdLock(one, 'full')
-  await lab.server.output('set -e; btrfs quota enable /a; btrfs quota rescan -w /a; btrfs qgroup limit 32M /a/data')
-  const fill = () => two.run('dd if=/dev/zero of=/v/large bs=1M count=700 conv=fsync')
-  expect((await fill()).stdout).toContain('Disk quota exceeded')
-  await lab.stop('KILL')
-  await lab.serve('a')
-  await two.output('rm /v/large')
-  await lab.server.output('btrfs qgroup limit none /a/data; btrfs quota disable /a')
+  await fillUp()
+  for (const fault of [() => lab.stop('KILL'), cutPower]) {
+    await fault()
+    await lab.serve('a')
+    // This waits for the end of the grace period.
+    await two.output('cat /v/held')
+  }
+  await two.output('rm -r /v/large /v/rest')
   await expectLockKept(one, two, 'full')
-  expect((await fill()).stdout).toContain('No space left on device')
-  await lab.stop('KILL')
-  await lab.serve('a')
-  await two.output('rm /v/large')
-  await lab.server.output('btrfs filesystem sync /a')
-  await two.until('echo word > /v/small && sync /v/small', /^$/, 120_000)
+  await two.output('echo word > /v/small && sync /v/small')
 })
 
 test("a dead client's lock expires", async () => {
@@ -171,13 +174,17 @@ test("a dead client's lock expires", async () => {
   await one.output('flock --timeout 120 /v/dead true')
 })
 
-test('on a copy, old handles are stale, and a new mount has the files', async () => {
+test('a copy keeps the file handles, but under another export ID they are stale', async () => {
+  await holdLock(one, 'copied')
   await lab.stop('TERM')
-  await lab.createImage('b', '300M')
-  await lab.server.output(`set -e; btrfs subvolume snapshot -r /a/data /a/sent; btrfs send /a/sent | btrfs receive /b
-    btrfs subvolume snapshot /b/sent /b/data`)
+  await lab.server.output('set -e; umount /a; cp /a.img /b.img')
+  await lab.mountImage('b')
   await lab.serve('b')
-  expect((await one.run('touch /v/on-copy')).stdout).toContain('Stale file handle')
+  await one.output('touch /copied.go')
+  expect(await one.until('cat /copied.log', /status/)).toBe('locked\nstatus 0')
+  await lab.stop('TERM')
+  await lab.serve('b', 2)
+  expect((await one.run('stat -f /v')).stdout).toContain('Stale file handle')
   await one.output('umount /v')
   await lab.mount(one, '/v')
   expect(await one.output('cat /v/small')).toBe('word')

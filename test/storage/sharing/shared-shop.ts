@@ -46,7 +46,9 @@ export class SharedShop {
   }
 
   static async open(): Promise<SharedShop> {
-    const hosts = { nodes: 4, perSite: 3, realHosts: [{}, {}, {}] }
+    // As cloned machines have. The file server must still tell their locks apart.
+    const hostname = 'clone'
+    const hosts = { nodes: 4, perSite: 3, realHosts: [{ hostname }, { hostname }, { hostname }] }
     return new SharedShop(await Shop.open('sharing', { ...smallShop, ...hosts, flags: [], images: ['python'] }))
   }
 

@@ -63,9 +63,11 @@ describeIf(process.arch === 'x64', 'real hosts need x86-64')('a shared volume', 
     const pod = (await site.replicas())[0]!.metadata!.name!
     expect((await site.kubectl('exec', pod, '--', 'stat', '-c', '%u:%g', '/data/counter')).trim()).toBe('1000:2000')
     expect((await site.servers[0]!.skein(['check'])).stdout).toMatch(/^shared-volumes +ok/m)
-    await site.kubectl('patch', 'pvc', 'files', '-p', '{"spec":{"resources":{"requests":{"storage":"96Mi"}}}}')
+    await site.kubectl('patch', 'pvc', 'files', '-p', '{"spec":{"resources":{"requests":{"storage":"20Gi"}}}}')
     const capacity = () => site.kubectl('get', 'pvc', 'files', '-o', 'jsonpath={.status.capacity.storage}')
-    await until('the volume has grown', async () => (await capacity()).trim() === '96Mi')
+    await until('the volume has grown', async () => (await capacity()).trim() === '20Gi')
+    const sizeKb = await site.kubectl('exec', pod, '--', 'sh', '-c', "df -Pk /data | awk 'END { print $2 }'")
+    expect(Number(sizeKb) / 2 ** 20).toBeWithin(18, 20.01)
     await expectNoLoss()
   })
 
@@ -176,7 +178,7 @@ s = socket.socket(); s.settimeout(5); s.bind(('', 600)); print('open' if s.conne
     await expectNoLoss()
   })
 
-  test('on a copy, restarts its pods when it moves, and a dead server keeps no pod from being deleted', async () => {
+  test('on a copy, restarts its pods only after a loss, and a dead server keeps no pod from being deleted', async () => {
     await site.kubectl('scale', 'deployment', 'files', '--replicas=0')
     await site.shop.create(sharedClaim('copy', 'copied'))
     const [first, ...rest] = site.servers as [RealServer, ...RealServer[]]
@@ -187,18 +189,22 @@ s = socket.socket(); s.settimeout(5); s.bind(('', 600)); print('open' if s.conne
     await startPod('second', 'copy', 'echo second >> /data/starts; exec sleep 86400', client.name)
     await site.kubectl('cordon', first.name)
     await site.kubectl('delete', 'pod', 'first')
-    const starts = () => site.kubectl('exec', 'second', '--', 'cat', '/data/starts')
-    await until('the pod has restarted', async () => (await starts()).trim() === 'first\nsecond\nsecond')
+    await until('the volume has moved', async () => (await site.volume('copy')).status.primary !== first.name)
+    const starts = async () => (await site.kubectl('exec', 'second', '--', 'cat', '/data/starts')).trim()
+    expect(await starts()).toBe('first\nsecond')
+    await site.kubectl('uncordon', first.name)
 
     // This class does not fail over, so the pod's writes wait for ever.
     await startPod('third', 'copy', 'while sleep 0.1; do echo unsynced; done > /data/open', client.name)
     const primary = site.named((await site.volume('copy')).status.primary)
     await primary.powerOff()
-    await site.kubectl('delete', 'pods', 'second', 'third', '--wait=false')
-    await until('the pods are gone', async () => (await site.shop.pods(site.shop.office)).length === 0)
+    await site.kubectl('delete', 'pod', 'third', '--wait=false')
+    await until('the pod is gone', async () => (await site.shop.pods(site.shop.office)).length === 1)
+    await site.shop.office.ask('volumes', 'promote', 'retail/copy', '--force', '--yes')
+    await until('the pod has restarted', async () => (await starts()) === 'first\nsecond\nsecond')
+    await site.kubectl('delete', 'pod', 'second')
     expect(await nfsMounts(client)).toBe('')
     await primary.start()
-    await site.kubectl('uncordon', first.name)
   })
 
   test('leaves no mount or server when its namespace is deleted', async () => {

@@ -3,7 +3,7 @@ import type { VolumePath } from '../driver/volume-path.ts'
 
 /**
  * The subPath for the recovery records of a shared volume's file server. It is in the volume's image, but beside the
- * files. A mirror therefore has it, while clients, snapshots and the size limit do not see it.
+ * files. Mirrors and copies therefore have it, while clients and backups do not see it.
  */
 export const fileServerState = '.file-server'
 

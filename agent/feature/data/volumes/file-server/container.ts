@@ -7,6 +7,8 @@ export interface FileServerSettings {
   volumeName: string
   /** Equal on all nodes that may serve the volume. A client treats servers with the same ID as one server. */
   serverId: string
+  /** From 1 to 65535. It is part of every file handle, so another number makes all mounts stale. */
+  exportId: number
   /** IPv4 or IPv6. */
   address: string
   port: number
@@ -19,9 +21,9 @@ export const fileServerPath = (serverId: string): string => `/${serverId}`
 export const fileServerMountOptions: readonly string[] = ['vers=4.2', 'hard', 'timeo=100', 'retrans=2']
 
 /** The NFS server of one volume. Every client that reaches it from a port below 1024 has full access to the files. */
-export function fileServerContainer({ volumeName, serverId, address, port }: FileServerSettings): Container {
+export function fileServerContainer({ volumeName, serverId, exportId, address, port }: FileServerSettings): Container {
   if (!/^\w[\w.-]*$/.test(serverId)) throw new Error(`${JSON.stringify(serverId)} is not a valid ID of a file server`)
-  const variables = { SERVER_ID: serverId, ADDRESS: address, PORT: port }
+  const variables = { SERVER_ID: serverId, EXPORT_ID: exportId, ADDRESS: address, PORT: port }
   return {
     name: 'file-server',
     image: fileServerImageName,

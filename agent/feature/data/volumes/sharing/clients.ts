@@ -27,7 +27,7 @@ export class ShareClients {
     return shutdown.pods().filter((pod) => uids.has(uidOf(pod)))
   }
 
-  /** A promoted copy has other file handles, so the mounts of the earlier epoch never work again. Their pods restart. */
+  /** After a promotion with loss, the file handles of earlier mounts never work again. Their pods restart. */
   check(): void {
     const mounts = this.context.node.replicatedUsers.shares.list()
     for (const path of this.#checkedEpochs.keys())
@@ -63,7 +63,7 @@ export class ShareClients {
     const { shutdown } = this.context.node.replicatedUsers
     const pods = shutdown.pods().filter((pod) => uidOf(pod) === uid)
     if (this.isShuttingDown()) return
-    const message = `The pod restarts, because its shared volume ${volume} continues from a copy. Only a mirror keeps files open.`
+    const message = `The pod restarts, because its shared volume ${volume} continues from a copy, on which open files are invalid.`
     try {
       await shutdown.suspend(pods, graceMs, { reason: 'VolumeMoved', message })
     } finally {

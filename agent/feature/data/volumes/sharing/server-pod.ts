@@ -28,12 +28,16 @@ export interface ServerPlace {
 
 export function serverPod(volume: ReplicatedVolume, { nodeName, address, dataPath, now }: ServerPlace): Pod {
   const name = nameOf(volume)
+  // A pod must not continue with open files that have lost writes. A btrfs copy has other file handles anyway.
+  const exportId = 1 + (((volume.spec.filesystem && volume.status.confirmedEpoch) || 0) % 65_535)
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: `share-${name}`, namespace: 'kube-system', annotations: { [servedVolumeAnnotation]: name } },
     spec: {
-      containers: [fileServerContainer({ volumeName: 'data', serverId: name, address, port: portOf(volume) })],
+      containers: [
+        fileServerContainer({ volumeName: 'data', serverId: name, exportId, address, port: portOf(volume) }),
+      ],
       volumes: [{ name: 'data', hostPath: { path: dataPath } }],
       hostNetwork: true,
       enableServiceLinks: false,
