@@ -132,7 +132,7 @@ test.each([true, false])(
     const changes = [{ key: keyOf(volumeResource, '', await t.volumeOf('a')), value: null }]
     if (wasConverted) t.past.operations.push({ ...t.past.operations.at(-1)!, changes })
     await t.delete(claims, 'a')
-    expect((await apply(claims, chosen())).join().includes('run skein protect shop')).toBe(wasConverted)
+    expect((await apply(claims, chosen())).join().includes('run skein volumes convert shop/a')).toBe(wasConverted)
     expect(classChosenAnnotation in ((await t.of(claims).get('a')).metadata.annotations ?? {})).toBe(!wasConverted)
   },
 )
