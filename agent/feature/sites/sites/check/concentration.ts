@@ -8,14 +8,14 @@ import {
 } from '../../../../../api/object/site.ts'
 import { holdersOf } from '../../../../../api/object/volume-kind.ts'
 import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
-import { isDeleting, keyOf, nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { isDeleting, nameOf } from '../../../../control/object/meta.ts'
 import { isFolderByDefault, isLocalPath, isOnNode } from '../../../../control/object/volume-match.ts'
 import type { RiskFindings } from '../../../../framework/warning.ts'
 import { isSystemNamespace } from '../site-admission/binding-rules.ts'
 import { type ClusterFacts, nodeNamed, type Storage, storageOf, workloadOf } from './facts.ts'
 import { subjectOf, type Workload } from './prediction.ts'
 import { isReady } from './readiness.ts'
-import { composeRemedy, dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
+import { dataOnOneServer, replicasOnOneServer, zoneLoss } from './risks.ts'
 import { serversOf } from './scenario.ts'
 
 type Risks = RiskFindings['risks']
@@ -50,9 +50,8 @@ function nodesWith({ bound, volume }: Storage, { nodes }: ClusterFacts): string[
   return bound?.spec?.nodeAffinity?.required ? nodes.filter((node) => isOnNode(bound, node)).map(nameOf) : undefined
 }
 
-function remedyFor({ claim, bound }: Storage): string {
-  if (!bound || !isLocalPath(bound)) return `run skein protect ${namespaceOf(claim)}`
-  return `run skein volumes convert ${isFolderByDefault(claim, bound) ? '--all' : keyOf(claim)}`
+function kindOf({ claim, bound }: Storage): 'default-folder' | 'folder' | 'other' {
+  return isFolderByDefault(claim, bound) ? 'default-folder' : bound && isLocalPath(bound) ? 'folder' : 'other'
 }
 
 /** A workload with pods on several servers is taken to replicate itself. A site of one server has no remedy, and is left out. */
@@ -67,12 +66,7 @@ export function serverRisks(facts: ClusterFacts): Risks {
     // The site's check reports the data of a protected namespace.
     const tied = !boundSiteOf(namespace) && !declinesProtection(namespace) && storage.find(isTied)
     if (tied)
-      return dataOnOneServer(
-        workload,
-        host,
-        nameOf(tied.claim),
-        isComposeProject(namespace) ? composeRemedy(workload.namespace) : remedyFor(tied),
-      )
+      return dataOnOneServer(workload, host, nameOf(tied.claim), isComposeProject(namespace) ? 'compose' : kindOf(tied))
     // Pods that share a volume of one node cannot be spread, and a rollout has two pods of one replica.
     const sharesVolume = storage.some((one, at) => storage.indexOf(one) !== at && nodesWith(one, facts))
     const revisions = new Set(pods.map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid))

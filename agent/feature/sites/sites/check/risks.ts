@@ -62,10 +62,17 @@ export const dataOnOneServer = defineRisk(
     summary: "A workload's volume does not fail over, although its site has a second server.",
     remedy: 'Run skein volumes convert --all. For a copied volume, run skein protect NAMESPACE.',
   },
-  (workload: Workload, node: string, pvc: string, remedy: string) => ({
+  (workload: Workload, node: string, pvc: string, kind: 'compose' | 'default-folder' | 'folder' | 'other') => ({
     ...aboutWorkload(workload),
     text: `if ${node} dies, the ${subjectOf(workload)} stops, because its PVC ${pvc} does not fail over`,
-    remedy,
+    remedy:
+      kind === 'compose'
+        ? composeRemedy(workload.namespace)
+        : kind === 'default-folder'
+          ? 'run skein volumes convert --all'
+          : kind === 'folder'
+            ? `run skein volumes convert ${workload.namespace}/${pvc}`
+            : `run skein protect ${workload.namespace}`,
   }),
 )
 
