@@ -152,6 +152,8 @@ export interface VolumeState {
   requested?: { node: string; podUid: string }
   /** The provisioner has not bound a PersistentVolume yet, so no pod has used the volume. */
   provisioning?: boolean
+  /** The epoch in which provisioning began again on another node. */
+  firstEpoch?: number
   /** When the PersistentVolume was deleted. The holders keep the data in the trash. */
   trashedAt?: string
   /** For how long a leader has run since that `trashedAt`. The trash period counts this, so a wrong date purges nothing. */

@@ -100,6 +100,7 @@ const status = object(
     mirrorReadiness: typed.mapOf(typed.text),
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
+    firstEpoch: typed.integer,
     behindSince: typed.mapOf(typed.text),
     snapshots: typed.listOf(
       typed.fieldsOf<UserSnapshot>({

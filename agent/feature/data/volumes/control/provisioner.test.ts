@@ -53,6 +53,7 @@ test('a pod goes where all its new volumes fit, and begins again if that node di
   scene.isStalled = false
   await scene.pass(90)
   expect(await scene.podNode()).toBe('node-2')
+  expect((await scene.volume()).status.firstEpoch).toBe(2)
 })
 
 test('a new standby and a clone need room for the data, and the size reserves nothing', async () => {

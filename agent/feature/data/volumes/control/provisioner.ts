@@ -186,7 +186,8 @@ async function finish(request: Request, volume: ReplicatedVolume): Promise<numbe
   if (view.nodes().get(status.primary)?.health === 'ready') return undefined
   // There is no data yet, so another node can begin again.
   const primary = await primaryFor(request, volume)
-  if (primary) await writeState(writer, volume, withPrimary(status, primary, status.epoch + 1))
+  const firstEpoch = status.epoch + 1
+  if (primary) await writeState(writer, volume, { ...withPrimary(status, primary, firstEpoch), firstEpoch })
   return undefined
 }
 

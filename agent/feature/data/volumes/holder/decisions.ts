@@ -47,6 +47,12 @@ export function withForgottenHolder(state: VolumeState, node: string, disk: Disk
   return withRetiring(state, [...(state.retiring ?? []), node])
 }
 
+/** Whether the image is left from before provisioning began again. A `term` shows that it was in use, which a restored Volume has forgotten. */
+export const isAbandoned = (
+  { firstEpoch = 0 }: VolumeState,
+  { epoch, primaryEpoch = epoch, term }: DiskState,
+): boolean => primaryEpoch < firstEpoch && !term
+
 /** A seal ends only with its epoch: the successor may be writing already, whatever a stale Volume says. */
 export const isSealed = (state: VolumeState, disk: DiskState): boolean =>
   disk.sealedAt !== undefined && disk.primaryEpoch === state.epoch

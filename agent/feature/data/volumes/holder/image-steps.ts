@@ -4,7 +4,7 @@ import { imageBytesFor, modeOf } from '../../../../../api/object/volume-kind.ts'
 import { withRetiring } from '../decision/primary-change.ts'
 import { succeeds } from '../image/program.ts'
 import { isDiverged } from '../image/store.ts'
-import { hasSuccessor, isFullyHeld } from './decisions.ts'
+import { hasSuccessor, isAbandoned, isFullyHeld } from './decisions.ts'
 import { makeRoom } from './growth.ts'
 import type { HeldState } from './held-state.ts'
 
@@ -54,6 +54,7 @@ export async function provideImage(held: HeldState): Promise<void> {
     await held.killUsers()
     await held.unmount()
   }
+  if (held.record && isAbandoned(held.volume.status, held.record)) await held.giveUp('remove')
   if (held.volume.spec.mode === 'copied') await leaveMirror(held)
   if (before !== held.role) throw new Error("this node's role has changed")
   const { name, role, parts } = held

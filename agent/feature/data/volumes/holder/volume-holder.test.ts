@@ -73,6 +73,16 @@ test('the highest epoch on disk wins over a restored Volume, also without quorum
   expect(scene.state).toMatchObject({ epoch: 4, primary: 'b' })
 })
 
+test('an image from before a restart of provisioning is discarded, unless pods could use it', async () => {
+  await runWith({ populated: false })
+  await scene.run()
+  await runWith({ epoch: 2, firstEpoch: 2, primary: 'b', copies: ['a'], populated: false })
+  expect(image().hasData()).toBe(true)
+  await scene.images.get('v')!.note({ term: undefined })
+  await scene.run()
+  expect(image().hasData()).toBe(false)
+})
+
 test('a deposed primary kills its pods, and retires only when nothing would be lost', async () => {
   await runWith({ populated: false })
   scene.hasPod = true
