@@ -132,6 +132,8 @@ export interface VolumeState {
   /** Written by each holder for itself, while a volume that prefers a mirror has none. */
   mirrorReadiness?: Record<string, MirrorReadiness>
   handover?: Handover
+  /** The primary of this mirror followed a flushed handover, so it has every write even if it had waived its failover. */
+  handedOver?: boolean
   conversion?: VolumeConversion
   /** A volume that has snapshots is not purged. */
   snapshots?: UserSnapshot[]

@@ -1,5 +1,6 @@
 import { setAlignedInterval } from '../clock/aligned-interval.ts'
 import { claimCheckMs } from '../clock/mesh-timing.ts'
+import type { Arbiter } from '../pair/arbiter.ts'
 import { votersOf } from '../raft/configuration.ts'
 import type { NodeId } from '../raft/entry.ts'
 import { emptyLog, ownLog } from './first-state.ts'
@@ -63,6 +64,11 @@ export class SiteLog {
       arbiter: configuration.pairing?.arbiter,
       error: this.#failure?.message,
     }
+  }
+
+  /** Of the pairing, or else of the next one. */
+  get arbiter(): Arbiter | undefined {
+    return this.#options.arbiter(this.status.arbiter)
   }
 
   /** The IDs of all servers, if each of them responds and has no log. */

@@ -47,6 +47,8 @@ export class PodGates {
   readonly gates = new Set<PodGate>()
   /** Set by the worker while it runs. */
   worker: GatedWorker | undefined
+  /** Whether this node is the primary of a volume whose standby has waived its failover. It then ties pods to the node, as a folder does. */
+  staysHere: (volume: string) => boolean = () => false
 
   hold(pod: Pod, isRunning: boolean): Hold | undefined {
     return [...this.gates].map((gate) => gate.hold(pod, isRunning)).find(Boolean)

@@ -38,6 +38,8 @@ export interface OwnSiteLog {
   barrier(): Promise<void>
   /** By `performance.now()`: the last message from this node, or from any. Without one, when this agent opened the log. */
   heardAtMs?(node?: string): number
+  /** See `SiteLog.arbiter`. */
+  readonly arbiter?: { name: string; silentForMs: number } | undefined
   /** See `SiteLog.keepPairing`. The cluster's log follows if it has the same two voters. */
   keepPairing?(isWanted: boolean): Promise<void>
 }

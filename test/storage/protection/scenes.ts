@@ -118,6 +118,8 @@ export const scenes: Record<keyof typeof situations, RealScene | string> = {
       await till.cutPower(standby)
     },
   },
+  'standby-dies-during-cut': 'The long test server-deaths plays it.',
+  'two-of-three-die': 'The long test server-deaths plays it.',
   'standby-dies-with-vote': {
     async act(till, { primary, standby }) {
       // `systemctl stop` would hand the vote over.

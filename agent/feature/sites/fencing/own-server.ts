@@ -10,6 +10,8 @@ interface OwnServerOptions extends Pick<Machine, 'files' | 'launcher' | 'freezer
   /** The worker's pods that need a guard. None until the worker has started. */
   found(): GuardedPod[]
   isBound(pod: GuardedPod): boolean
+  /** The uids of the pods that need no guard for now, because their volumes cannot fail over. */
+  released?(): string[]
   hosts(): Hosts | undefined
   ownAddresses(): Hosts | undefined
   grants: GuardedServer['grants']
@@ -35,7 +37,7 @@ export class OwnServer implements GuardedServer {
 
   /** A pod stays guarded while it has a cgroup, even if its object or its PVC is gone. */
   pods(): GuardedPod[] {
-    const kept = this.guarded.filter(
+    const kept = this.#unreleased.filter(
       (pod) => this.#options.freezer.hasFreezer(pod.freezer) && this.#options.isBound(pod),
     )
     return [...new Map([...kept, ...this.#options.found()].map((pod) => [pod.uid, pod])).values()]
@@ -56,6 +58,11 @@ export class OwnServer implements GuardedServer {
 
   get guarded(): GuardedPod[] {
     return this.order?.pods ?? []
+  }
+
+  get #unreleased(): GuardedPod[] {
+    const released = (this.guarded.length > 0 && this.#options.released?.()) || []
+    return this.guarded.filter(({ uid }) => !released.includes(uid))
   }
 
   get frozen(): GuardedPod[] {
@@ -115,6 +122,12 @@ export class OwnServer implements GuardedServer {
     const ownAddresses = this.#options.ownAddresses() ?? this.order?.ownAddresses
     this.#write({ ...order, ownAddresses, banned: this.banned, peers: this.order?.peers })
     this.keepGuard()
+  }
+
+  /** Needs no quorum, because no other server can run these pods. */
+  releasePods(): void {
+    const pods = this.#unreleased
+    if (pods.length < this.guarded.length) this.instruct({ ...this.order!, pods })
   }
 
   /** Needs no quorum, because a guard may always grant. */

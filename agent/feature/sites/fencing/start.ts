@@ -59,10 +59,10 @@ export async function start(
     const other = view.get(nodes, '', name)?.object
     return other !== undefined && siteOf(other) === site() && !isEdgeNode(other)
   }
-  const asGuarded = (pod: Pod | undefined): GuardedPod | undefined => {
+  const asGuarded = (pod: Pod | undefined, staysHere = podGates.staysHere): GuardedPod | undefined => {
     const isLive = pod !== undefined && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
     return isLive && podGates.worker
-      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records)
+      ? guardedPod(pod, podGates.worker.freezerOf(pod), site(), view, siteLogs.own?.records, staysHere)
       : undefined
   }
   const addresses = (): Hosts =>
@@ -77,6 +77,10 @@ export async function start(
     name: nodeName,
     found: () => podGates.worker?.localPods()?.flatMap(({ pod }) => asGuarded(pod) ?? []) ?? [],
     isBound: (pod) => isBound(view, splitKey(pod.name).namespace, site()),
+    released: () =>
+      podGates.worker
+        ?.localPods()
+        ?.flatMap(({ uid, pod }) => (asGuarded(pod, () => false) && !asGuarded(pod) ? uid : [])) ?? [],
     ownAddresses: () => onLink.ownAddresses,
     hosts: () => onLink.of(addresses()),
     grants: paths.grants,
@@ -107,6 +111,7 @@ export async function start(
   let wasFrozen = false
   const keeper = new Reconciler({
     reconcile() {
+      server.releasePods()
       server.keepGuard()
       const arbiter = siteLogs.own?.status.arbiter
       paths.observe(server.order?.peers, arbiter)

@@ -67,7 +67,8 @@ export function descriptionText(volume: VolumeSummary): string {
   ])
 }
 
-function failoverText({ policy, mode }: VolumeSummary): string | undefined {
+function failoverText({ policy, mode, lacksThirdVote }: VolumeSummary): string | undefined {
+  if (lacksThirdVote) return 'manual, while there is no third vote'
   if (mode !== 'copied' || policy?.failover !== 'auto') return policy?.failover
   return policy.allowsLoss
     ? `auto, if at most ${periodText(policy.maxLossSeconds)} is lost`

@@ -98,6 +98,7 @@ const status = object(
       }),
     ),
     mirrorReadiness: typed.mapOf(typed.text),
+    handedOver: typed.flag,
     confirmedEpoch: typed.integer,
     epochFloor: typed.integer,
     firstEpoch: typed.integer,

@@ -24,7 +24,7 @@ import {
 } from './loss.ts'
 import { withLoss } from './loss-record.ts'
 import { areNeighbours, type NodeFacts, type Nodes } from './node-facts.ts'
-import { promote } from './promote.ts'
+import { lossOf, promote } from './promote.ts'
 
 /** Counted from the verdict `dead`. Failover of a `copied` volume loses data, so a short outage is waited out. */
 export const copiedFailoverDelayMs = 45_000
@@ -67,6 +67,10 @@ export function holdOn(volume: Omit<Member, 'reports'>, isOutOfService = false):
     reason: `the PVC ${spec.claim.name} has no mirror, and a copy may lack acknowledged writes`,
   }
 }
+
+/** Whether the mirror is current, but needs a person because it has allowed the primary to continue alone. */
+export const hasWaivedFailover = ({ status }: Pick<Member, 'status'>, reports: readonly HolderReport[]): boolean =>
+  reports.some((report) => report.node === status.mirror?.peer && 'isWaived' in lossOf(status, report)!)
 
 export const holdOnSet = (set: readonly Omit<Member, 'reports'>[], { health }: NodeFacts): Hold | undefined =>
   set.map((member) => holdOn(member, health === 'out-of-service')).find(Boolean)

@@ -46,6 +46,8 @@ export interface HolderReport {
     resyncPercent?: number
     /** Of the peer: its own disk says that it may lack acknowledged writes, whatever the Volume says. */
     isBehind?: boolean
+    /** Of the peer: it has allowed the primary to continue alone, because there was no third vote. */
+    hasWaived?: boolean
     /** Of the primary: why the last exchange with the peer failed. It is also the `error`, unless there is a worse one. */
     pairingError?: string
     /** Of the primary: the regions in which the last weekly check found damage that it could not repair. */

@@ -59,7 +59,11 @@ test('a step that is out of turn does nothing', () => {
 test('the former primary stays a holder, and is a current mirror only after a handover', () => {
   const next = { ...alone, epoch: 2, primary: 'a2' }
   expect(completeHandover(flushed())).toEqual({ ...next, copies: ['a1'] })
-  expect(completeHandover(flushed(mirrored))).toEqual({ ...next, mirror: { ...mirror, peer: 'a1' } })
+  expect(completeHandover(flushed(mirrored))).toEqual({
+    ...next,
+    mirror: { ...mirror, peer: 'a1' },
+    handedOver: true,
+  })
   expect(withPrimary(mirrored, 'a2', 2).mirror).toEqual({ ...mirror, peer: 'a1', state: 'outdated', fencings: 1 })
   expect(withPrimary({ ...alone, copies: ['b1'], retiring: ['a2', 'a3'] }, 'a2', 2)).toEqual({
     ...next,

@@ -5,13 +5,22 @@ import { holdersOf, type VolumeState } from '../../../../../api/object/volume-ki
  * has. The mirror is outdated afterwards.
  */
 export function withPrimary(state: VolumeState, to: string, epoch: number): VolumeState {
-  const { handover: _handover, promotion: _promotion, mirrorReadiness: _readiness, retiring, mirror, ...rest } = state
+  const {
+    handover,
+    handedOver: _,
+    promotion: _promotion,
+    mirrorReadiness: _readiness,
+    retiring,
+    mirror,
+    ...rest
+  } = state
   const swap = (node: string): string => (node === to ? state.primary : node)
   const copies = state.copies.map(swap)
   const peer = mirror && swap(mirror.peer)
   if (![to, peer, ...copies].includes(state.primary)) copies.push(state.primary)
   const next: VolumeState = { ...rest, epoch, primary: to, copies }
   if (mirror && peer) next.mirror = { ...mirror, peer, state: 'outdated', fencings: mirror.fencings + 1 }
+  if (mirror && handover?.flushed && handover.to === to && epoch === state.epoch + 1) next.handedOver = true
   return withRetiring(next, retiring ?? [])
 }
 

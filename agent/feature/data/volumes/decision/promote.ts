@@ -25,8 +25,9 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   const loss = lossOf(state, report)
   if (!loss) return { refusal: `${node} has no complete copy yet` }
   const breaksGuarantee = mode === 'mirrored' && loss.kind !== 'nothing'
+  const cause = 'isWaived' in loss ? `, because ${state.primary} may continue alone while there is no third vote` : ''
   if (breaksGuarantee && !isForced)
-    return { refusal: `${node} may lack acknowledged writes; bring ${state.primary} back, or use --force` }
+    return { refusal: `${node} may lack acknowledged writes${cause}; bring ${state.primary} back, or use --force` }
   const promotion = { from: state.primary, ...(breaksGuarantee && { forced: true }) }
   const epoch = Math.max(state.epoch + (report.isUnchecked ? forgottenEpochs : 1), state.epochFloor ?? 0)
   const next = { ...withPrimary(state, node, epoch), promotion }
@@ -50,7 +51,10 @@ export function lossOf(
   { node, newest, lagSeconds, mirror, isUnchecked }: HolderReport,
 ): Loss | undefined {
   if (state.mirror?.peer === node) {
-    if (isCurrentPeer(state, node) && mirror && !mirror.isBehind && !isUnchecked) return { kind: 'nothing' }
+    if (isCurrentPeer(state, node) && mirror && !mirror.isBehind && !isUnchecked)
+      return mirror.hasWaived && !state.handover?.flushed
+        ? { kind: 'since-fencing', isWaived: true }
+        : { kind: 'nothing' }
     const since = state.mirror.outdatedAt
     return { kind: 'since-fencing', ...(since && { since }) }
   }

@@ -6,6 +6,7 @@ import type { Mesh } from '../../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../../cluster/assignment/node-assignment.ts'
 import type { LevelGate } from '../../../../cluster/level-gate.ts'
 import type { DataDirectory } from '../../../../framework/data-directory.ts'
+import type { PodGates } from '../../../../framework/state/pod-gates.ts'
 import type { SiteLogs } from '../../../../framework/state/site-logs.ts'
 import type { TrafficAttribution } from '../../../../framework/traffic-attribution.ts'
 import type { NetworkAccess } from '../../../../network/network-access.ts'
@@ -26,6 +27,7 @@ export interface HolderNeeds {
   attribution: TrafficAttribution
   localApi: LocalApi
   siteLogs: SiteLogs
+  podGates: PodGates
   neighbours: Pick<NeighbourMonitor, 'quietMs' | 'bootWaitMs'>
   networkAccess: NetworkAccess
   volumeUsers: VolumeUsers

@@ -4,6 +4,7 @@
  */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
+import type { Outdating } from '../../../../../mesh/mirror/primary.ts'
 import type { VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
 import { withOutdatedMirror, withPrimary } from '../decision/primary-change.ts'
 
@@ -12,7 +13,24 @@ export interface MirrorNote {
   /** The node for which the mirror process was last given a key. Written before that. */
   peer?: string | undefined
   /** An administrator let this node continue alone without quorum, once. */
-  forced?: { epoch: number; count: number } | undefined
+  forced?: Outdating | undefined
+  /**
+   * Of a standby: until it has `ended`, the primary may have continued alone, whatever the Volume says. Written before the primary is
+   * told, and ended only after the primary has confirmed the recall.
+   */
+  waiver?: { serial: number; state: 'given' | 'recalled' | 'ended' } | undefined
+  /** Of a primary: the standby's latest notice. */
+  permit?: WaiverNotice | undefined
+  /** The primary's last use of its permit. Written first, because the process may carry the request out after the agent has died. */
+  permitUse?: Outdating | undefined
+}
+
+/** What a standby tells its primary. The serial orders the notices of one image. */
+export interface WaiverNotice {
+  epoch: number
+  imageId: string
+  serial: number
+  isGiven: boolean
 }
 
 /** What the decisions need to know of an open volume. */
@@ -24,8 +42,10 @@ export type PrimaryStep =
   /** The connection leads to a node that is no longer the standby. */
   | 'disconnect'
   | 'advance-epoch'
-  /** Continue alone with the count in the note. */
+  /** Continue alone with `dueOutdating`. */
   | 'force'
+  /** Write `permitUse`. */
+  | 'use-permit'
   /** Store `fence`, and then continue alone with `countAfter`. */
   | 'fence'
   /** Store `markCurrent`. */
@@ -42,7 +62,44 @@ export const isForced = (state: VolumeState, note: MirrorNote): boolean =>
 
 /** Whether the closed image may be opened as the primary. Otherwise the node stores `decline`. */
 export function isFit(state: VolumeState, header: Header, note: MirrorNote): boolean {
-  return isForced(state, note) ? header.isConsistent : mayPromote(header)
+  if (isForced(state, note)) return header.isConsistent
+  return mayPromote(header) && (!hasWaived(note) || state.handedOver === true)
+}
+
+export const hasWaived = ({ waiver }: MirrorNote): boolean => waiver !== undefined && waiver.state !== 'ended'
+
+/** What a standby writes before it tells its primary. Undefined if nothing changes. */
+export function nextWaiver({ waiver }: MirrorNote, isNeeded: boolean): MirrorNote['waiver'] {
+  if (isNeeded === (waiver?.state === 'given')) return undefined
+  return { serial: (waiver?.serial ?? 0) + 1, state: isNeeded ? 'given' : 'recalled' }
+}
+
+/** Whether the primary may continue alone without quorum. A standby with a new image has promised nothing. */
+export const hasPermit = ({ epoch, peerId }: Header, { permit }: MirrorNote): boolean =>
+  permit?.isGiven === true && permit.epoch === epoch && permit.imageId === peerId
+
+/** A decision to continue alone that the process has not carried out yet. */
+export const dueOutdating = (
+  { epoch, outdatedCount }: Header,
+  { forced, permitUse }: MirrorNote,
+): Outdating | undefined => [forced, permitUse].find((one) => one?.epoch === epoch && one.count > outdatedCount)
+
+/** Whether the standby has every acknowledged write, and the primary is not about to continue alone. */
+export const isInSync = ({ link, header }: OpenMirror, note: MirrorNote): boolean =>
+  link === 'in-sync' && !header.isAlone && !dueOutdating(header, note)
+
+/** Why the primary must not store and confirm this notice. */
+export function permitRefusal(
+  state: VolumeState,
+  open: OpenMirror,
+  note: MirrorNote,
+  from: string,
+  { epoch, imageId, serial, isGiven }: WaiverNotice,
+): string | undefined {
+  if (from !== state.mirror?.peer || epoch !== open.header.epoch || imageId !== open.header.peerId)
+    return `node ${from} is not the mirror in epoch ${epoch}`
+  if (note.permit?.imageId === imageId && serial < note.permit.serial) return 'a later notice has arrived'
+  return isGiven || isInSync(open, note) ? undefined : 'the mirror is not in sync'
 }
 
 const isUnaccepted = ({ promotion }: VolumeState): boolean => promotion !== undefined && !promotion.accepted
@@ -51,14 +108,22 @@ const isUnaccepted = ({ promotion }: VolumeState): boolean => promotion !== unde
  * The next step of an open primary. `state` may be stale. Take one step at a time.
  *
  * @param isOverdue The primary has held its requests for long enough.
+ * @param isSealed Its successor may have taken over, whatever `state` says.
  */
-export function primaryStep(state: VolumeState, open: OpenMirror, note: MirrorNote, isOverdue: boolean): PrimaryStep {
+export function primaryStep(
+  state: VolumeState,
+  open: OpenMirror,
+  note: MirrorNote,
+  isOverdue: boolean,
+  isSealed: boolean,
+): PrimaryStep {
   const { mirror, epoch, handover } = state
   const { isAlone, outdatedCount } = open.header
   if (open.stopReason) return 'give-up'
   if (open.route && note.peer !== mirror?.peer) return 'disconnect'
   if (open.header.epoch !== epoch) return 'advance-epoch'
-  if (note.forced?.epoch === epoch && note.forced.count > outdatedCount) return 'force'
+  if (dueOutdating(open.header, note)) return 'force'
+  if (isOverdue && !isAlone && !isSealed && hasPermit(open.header, note)) return 'use-permit'
   if (!mirror) return isAlone ? 'wait' : 'fence'
   // Nothing is written any more, and a fencing would keep the successor from taking over.
   if (handover?.flushed) return 'wait'

@@ -4,12 +4,12 @@ import type { LostWrites, VolumeState } from '../../../../../api/object/volume-k
 
 /**
  * Sets `outdatedAt` in a state that the primary stores. A primary writes alone only after it has stored that the mirror is outdated,
- * or has accepted its promotion, unless it was forced to.
+ * or has accepted its promotion, unless it `beganEarlier` by force or with a permit.
  */
 export function withOutdatedTime(
   before: VolumeState,
   next: VolumeState,
-  isForced: boolean,
+  beganEarlier: boolean,
   nowMs: number,
 ): VolumeState {
   if (!next.mirror) return next
@@ -17,7 +17,7 @@ export function withOutdatedTime(
   if (mirror.state === 'current') return { ...next, mirror }
   const takesOver = next.promotion?.accepted && !before.promotion?.accepted && !next.promotion.forced
   const beginsAlone = next.primary === before.primary && (before.mirror?.state === 'current' || takesOver)
-  return beginsAlone && !isForced ? { ...next, mirror: { ...mirror, outdatedAt: timestamp(nowMs) } } : next
+  return beginsAlone && !beganEarlier ? { ...next, mirror: { ...mirror, outdatedAt: timestamp(nowMs) } } : next
 }
 
 /** Without quorum, `state` may be stale, so even a mirror that it calls current may lack writes. */

@@ -3,7 +3,7 @@ import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import type { HeldVolume, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
-import { force, isConnected, mayPromote } from './decisions.ts'
+import { force, hasPermit, hasWaived, isConnected, isInSync, mayPromote } from './decisions.ts'
 import { divergedVersions, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
 import { forcedLoss } from './lost-period.ts'
@@ -12,6 +12,7 @@ import type { MirrorMessage } from './peer-rpc.ts'
 import { Primary } from './primary.ts'
 import { type MirrorNode, Side } from './side.ts'
 import { Standby } from './standby.ts'
+import { Waiver } from './waiver.ts'
 import { WeeklyCheck } from './weekly-check.ts'
 
 /** A mirrored volume on this node. It has its own reconciler, because the holder's may be blocked by the frozen filesystem. */
@@ -21,6 +22,7 @@ export class MirroredVolume implements VolumeHooks {
   readonly #primary: Primary
   readonly #standby: Standby
   readonly #pairing: Pairing
+  readonly #waiver: Waiver
   readonly #check: WeeklyCheck
   #error: string | undefined
   #lastSeen = ''
@@ -43,12 +45,19 @@ export class MirroredVolume implements VolumeHooks {
     this.#primary = new Primary(this.#side)
     this.#standby = new Standby(this.#side)
     this.#pairing = new Pairing(this.#side)
+    this.#waiver = new Waiver(this.#side)
     this.#check = new WeeklyCheck(this.#side)
     this.layer = createLayer(this.#side, this.#primary, this.#standby, () => this.volumeChanged())
   }
 
   get isStopped(): boolean {
     return this.#reconciler.isStopped
+  }
+
+  /** See `PodGates.staysHere`. */
+  get staysHere(): boolean {
+    const { held, header, note } = this.#side
+    return !this.isStopped && held.role === 'primary' && header !== undefined && hasPermit(header, note)
   }
 
   async reconcile(): Promise<void> {
@@ -62,6 +71,7 @@ export class MirroredVolume implements VolumeHooks {
     if (!this.#side.status) return
     this.#reconciler.wake()
     this.#pairing.reconciler.wake()
+    this.#waiver.reconciler.wake()
   }
 
   /** The volume's status in the mirror process has changed, or that process has ended. */
@@ -79,17 +89,21 @@ export class MirroredVolume implements VolumeHooks {
       problem: (status?.stopReason ?? status?.linkProblem)?.message,
     })
     this.#pairing.reconciler.wake()
+    this.#waiver.reconciler.wake()
     held.wake()
   }
 
   async answer(from: string, message: MirrorMessage): Promise<void> {
     if (message.kind === 'offer') await this.#side.locked(() => this.#standby.answer(from, message))
-    else if (from === this.#side.state.mirror?.peer) this.#pairing.standbyIsReady()
+    else if (message.kind === 'waiver') {
+      await this.#side.locked(() => this.#waiver.answer(from, message.notice))
+      this.#reconciler.wake()
+    } else if (message.kind === 'ready' && from === this.#side.state.mirror?.peer) this.#pairing.standbyIsReady()
   }
 
   isFlushed(to: string): boolean {
-    const { status, state, held } = this.#side
-    return status?.role === 'primary' && status.link === 'in-sync' && !held.image.isMounted && isCurrentPeer(state, to)
+    const { status, state, held, note } = this.#side
+    return status?.role === 'primary' && isInSync(status, note) && !held.image.isMounted && isCurrentPeer(state, to)
   }
 
   force(): Promise<{ epoch: number }> {
@@ -124,6 +138,7 @@ export class MirroredVolume implements VolumeHooks {
       state: this.#standby.isDiverged ? 'split-brain' : header.isConsistent ? reportedState(status) : 'resyncing',
       resyncPercent: status?.resyncPercent,
       isBehind: !mayPromote(header) || status?.stopReason !== undefined,
+      ...(hasWaived(note) && { hasWaived: true }),
       ...(held.role === 'primary' && note.check?.last),
       ...(pairingError && { pairingError }),
     } as const
@@ -139,7 +154,7 @@ export class MirroredVolume implements VolumeHooks {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#reconciler.stop(), this.#pairing.reconciler.stop()])
+    await Promise.all([this.#reconciler.stop(), this.#pairing.reconciler.stop(), this.#waiver.stop()])
   }
 
   async #run(): Promise<Requeue> {

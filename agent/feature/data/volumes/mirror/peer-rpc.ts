@@ -1,6 +1,6 @@
 import type { Route } from '../../../../../mesh/mirror/service/control.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
-import type { OfferedImage } from './decisions.ts'
+import type { OfferedImage, WaiverNotice } from './decisions.ts'
 
 /** The primary asks its standby to accept a connection. */
 export interface Offer extends OfferedImage {
@@ -11,8 +11,8 @@ export interface Offer extends OfferedImage {
   key: string
 }
 
-/** With `ready`, the standby asks for an offer. */
-export type MirrorMessage = Offer | { kind: 'ready' }
+/** With `ready`, the standby asks for an offer. With `ping`, it only tests the primary's agent. */
+export type MirrorMessage = Offer | { kind: 'ready' } | { kind: 'ping' } | { kind: 'waiver'; notice: WaiverNotice }
 
 export const mirrorCall = new PeerCall<MirrorMessage & { volume: string }, void>('volume-mirror-pairing', 15_000)
 

@@ -5,7 +5,18 @@ import type { Requeue } from '../../../../framework/reconciler.ts'
 import { killWithoutWaiting } from '../../../../worker/runtime/cgroup-signals.ts'
 import { withDiskEpoch } from '../holder/decisions.ts'
 import { succeeds } from '../image/program.ts'
-import { countAfter, decline, fence, isFit, isForced, markCurrent, primaryStep } from './decisions.ts'
+import {
+  countAfter,
+  decline,
+  dueOutdating,
+  fence,
+  hasPermit,
+  hasWaived,
+  isFit,
+  isForced,
+  markCurrent,
+  primaryStep,
+} from './decisions.ts'
 import { withOutdatedTime } from './lost-period.ts'
 import type { Side } from './side.ts'
 
@@ -33,6 +44,7 @@ export class Primary {
       if (await this.#decline(state, problem)) throw new Error('the volume has a new primary')
       throw new Error(`${problem}; choose a node with \`skein volumes promote --force\`, or restore a backup`)
     }
+    if (hasWaived(note)) await side.write({ waiver: { ...note.waiver!, state: 'ended' } })
     await side.openPrimary(isForced(state, note))
     await side.write({ isDistrusted: undefined })
     this.#overdueAtMs = performance.now() + patienceMs.opened
@@ -46,12 +58,14 @@ export class Primary {
       if (status?.role !== 'primary' || side.held.role !== 'primary') return
       this.#overdueAtMs = status.isServing ? undefined : (this.#overdueAtMs ?? performance.now() + patienceMs.lost)
       const leftMs = (this.#overdueAtMs ?? Infinity) - performance.now()
-      const step = primaryStep(state, status, note, leftMs <= 0)
+      const step = primaryStep(state, status, note, leftMs <= 0, side.held.seal !== undefined)
       if (step === 'wait') return leftMs > 0 && leftMs < Infinity ? leftMs : undefined
       if (step === 'give-up') await this.#giveUp(state, status.stopReason!.message)
       else if (step === 'disconnect') await side.request('disconnect', {})
       else if (step === 'advance-epoch') await side.openPrimary()
-      else if (step === 'force') await side.request('continueAlone', note.forced!)
+      else if (step === 'force') await side.request('continueAlone', dueOutdating(status.header, note)!)
+      else if (step === 'use-permit')
+        await side.write({ permitUse: { epoch: state.epoch, count: status.header.outdatedCount + 1 } })
       else if (step === 'fence') await this.#continueAlone(state)
       else await this.#confirm(state)
     }
@@ -96,10 +110,11 @@ export class Primary {
 
   /** Without a current standby, the holder opens the image again, which turns the error into the equivalent of a power cut. */
   async #giveUp(seen: VolumeState, reason: string): Promise<void> {
-    const { held, node, status } = this.side
+    const { held, node, status, note } = this.side
     const problem = `the mirror on node ${node.name} has stopped: ${reason}`
     held.event('Warning', 'MirrorFailed', `The pods restart, because ${problem}.`)
-    if (!status?.header.isAlone) await succeeds(this.#decline(seen, problem))
+    if (!status?.header.isAlone && !(status && hasPermit(status.header, note)))
+      await succeeds(this.#decline(seen, problem))
     await this.abort()
     held.wake()
   }
@@ -115,11 +130,13 @@ export class Primary {
     change: (stored: VolumeState) => VolumeState | undefined,
     seen: VolumeState,
   ): Promise<VolumeState | undefined> {
-    const { held, node } = this.side
+    const { held, node, note, header } = this.side
+    const hasUsedPermit = note.permitUse?.epoch === seen.epoch && note.permitUse.count === header?.outdatedCount
+    const beganEarlier = note.forced?.epoch === seen.epoch || hasUsedPermit
     let next: VolumeState | undefined
     const update = held.update((stored) => {
       next = change(withDiskEpoch(stored, node.name, held.image.record) ?? stored)
-      return next && withOutdatedTime(stored, next, this.side.note.forced?.epoch === seen.epoch, Date.now())
+      return next && withOutdatedTime(stored, next, beganEarlier, Date.now())
     })
     await within(updateTimeoutMs, update, () => new Error('the cluster does not answer'))
     return next

@@ -1,4 +1,5 @@
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import { Signal } from '../../../../../mesh/concurrency/signal.ts'
 import type { Header } from '../../../../../mesh/mirror/header.ts'
@@ -13,6 +14,7 @@ import type { DeviceUse } from '../../../../../mesh/mirror/service/device.ts'
 import type { HeldVolume } from '../holder/plugin.ts'
 import type { Image, ImageStore } from '../image/image.ts'
 import { deviceFileIn, filesOf } from '../image/image-file.ts'
+import type { ThirdVote } from '../site/third-vote.ts'
 import type { MirrorNote } from './decisions.ts'
 import type { MirrorMessage } from './peer-rpc.ts'
 
@@ -43,6 +45,9 @@ export interface MirrorNode {
   routeTo(node: string): Promise<Route>
   /** The storage network that the mirror with this node must use. */
   networkTo(node: string): string | undefined
+  thirdVote?: Pick<ThirdVote, 'existsFor' | 'watch'>
+  /** Whether the running pod needs a guard, and has none yet. */
+  isUnguarded?(pod: Pod): boolean
 }
 
 export type Findings = Pick<CheckStatus, 'repairedRegions' | 'damagedRegions'>

@@ -15,7 +15,7 @@ import { fencedAfterMs } from '../../../../control/object/failover-timing.ts'
 import { fenceMarkOf } from '../../../../control/object/fencing.ts'
 import type { Warning } from '../../../../framework/warning.ts'
 import { nodesOf } from '../control/node-view.ts'
-import { holdOn } from '../decision/failover.ts'
+import { hasWaivedFailover, holdOn } from '../decision/failover.ts'
 import { isStale } from '../decision/loss.ts'
 import { whyNotMirrored } from '../decision/mode.ts'
 import type { HolderReport } from '../holder/report.ts'
@@ -44,7 +44,7 @@ export function volumeWarnings(
   const ofHolders = reports
     .filter(({ role }) => role !== 'orphan')
     .flatMap((report) => holderWarnings(volume, report, nodeOf))
-  return [...objectWarnings(volume, nodeOf, nowMs), ...losses, ...ofHolders]
+  return [...objectWarnings(volume, hasWaivedFailover(volume, reports), nodeOf, nowMs), ...losses, ...ofHolders]
 }
 
 export function nodeWarnings(
@@ -62,7 +62,12 @@ export function nodeWarnings(
   return [...Map.groupBy(all, ({ code }) => code).values()].flat()
 }
 
-function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: number): Generator<Warning> {
+function* objectWarnings(
+  volume: ReplicatedVolume,
+  isWaived: boolean,
+  nodeOf: NodeLookup,
+  nowMs: number,
+): Generator<Warning> {
   const { spec, status } = volume
   if (!status.populated) return
   const pvc = pvcOf(volume)
@@ -75,8 +80,18 @@ function* objectWarnings(volume: ReplicatedVolume, nodeOf: NodeLookup, nowMs: nu
     // A failover follows a complete fence immediately, unless it is refused or delayed.
     const stage = isRecent && !fenceMarkOf(primary)?.isComplete ? 'due' : status.mirror ? 'lossless' : 'overdue'
     const hasReplica = holdersOf(status).length > 1
-    const awaitsPerson = status.mirror ? status.mirror.state === 'outdated' : holdOn(volume)?.code === 'no-mirror'
-    const failover = awaitsPerson ? (status.mirror ? 'outdated' : 'no-mirror') : siteFailsOver ? stage : undefined
+    const awaitsPerson = status.mirror
+      ? status.mirror.state === 'outdated' || isWaived
+      : holdOn(volume)?.code === 'no-mirror'
+    const failover = awaitsPerson
+      ? isWaived
+        ? 'waived'
+        : status.mirror
+          ? 'outdated'
+          : 'no-mirror'
+      : siteFailsOver
+        ? stage
+        : undefined
     yield warn.volumePrimaryDead(pvc, status.primary, hasReplica, failover)
   }
   if (volume.metadata?.annotations?.[singleServerAnnotation] && holdersOf(status).length === 1) return

@@ -10,6 +10,7 @@ import type { PersistentVolume } from '../../../../../api/schema/generated/types
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { trashLeftMs } from '../control/trash.ts'
+import { hasWaivedFailover } from '../decision/failover.ts'
 import { possibleLossSeconds } from '../decision/loss.ts'
 import { obstacleOn, whyNotMirrored } from '../decision/mode.ts'
 import type { Nodes } from '../decision/node-facts.ts'
@@ -115,6 +116,7 @@ export function summarizeReplicated(
     shared: spec.share && true,
     epoch: status.epoch,
     policy: { ...spec.policy, copies: wantedCopies(volume), allowsLoss: acceptsLoss(spec) },
+    lacksThirdVote: hasWaivedFailover(volume, reports) || undefined,
     notMirrored: spec.prefersMirror ? notMirroredReason(status, nodes) : undefined,
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,

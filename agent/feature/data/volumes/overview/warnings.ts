@@ -164,7 +164,7 @@ export const volumePrimaryDead = defineWarning(
     pvc: string,
     node: string,
     hasCopy: boolean,
-    failover?: 'due' | 'overdue' | 'lossless' | 'no-mirror' | 'outdated',
+    failover?: 'due' | 'overdue' | 'lossless' | 'no-mirror' | 'outdated' | 'waived',
   ) => {
     const [namespace, name] = pvc.split('/')
     const promote = `skein volumes promote ${pvc}`
@@ -174,8 +174,11 @@ export const volumePrimaryDead = defineWarning(
       lossless: `start ${node}, or run ${promote}, which loses nothing. An automatic failover waits for a pod that needs the PVC and can run beside its mirror`,
       'no-mirror': `start ${node}, which loses nothing, or accept a loss with ${promote}`,
       outdated: `start ${node}, which loses nothing, or accept a loss with ${promote} --force`,
+      waived: `start ${node}, or make sure that it is off and run ${promote} --force, which loses what it wrote after the two lost contact`,
     }
-    const replica = hasCopy && { 'no-mirror': 'copy', outdated: 'outdated mirror' }[failover as string]
+    const replica =
+      hasCopy &&
+      { 'no-mirror': 'copy', outdated: 'outdated mirror', waived: 'mirror, without a third vote,' }[failover as string]
     return {
       object: pvc,
       text: `the PVC ${pvc} is unavailable, because its primary ${node} is down${replica ? ` and its ${replica} may lack acknowledged writes` : ''}`,

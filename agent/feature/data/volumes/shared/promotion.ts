@@ -5,8 +5,8 @@ export type Loss =
   | { kind: 'nothing' }
   /** Whatever was written after this snapshot. `lagSeconds` bounds that period up to the copy's last contact with the primary. */
   | { kind: 'since-copy'; takenAtMs: number; lagSeconds?: number; since?: string }
-  /** Whatever was written since the mirror was fenced. The time is absent if it is unknown. */
-  | { kind: 'since-fencing'; since?: string }
+  /** Whatever was written since the mirror was fenced. The time is absent if it is unknown. With `isWaived`, there may be no such writes. */
+  | { kind: 'since-fencing'; since?: string; isWaived?: true }
   /** Whatever only other holders have. The waiting primary stays. */
   | { kind: 'other-holders' }
   /** Whatever is only in the folder that the PV of a local-path volume names now. */
@@ -54,6 +54,8 @@ export const lostAfter = ({ since, takenAtMs }: Extract<Loss, { kind: 'since-cop
 
 function lossText(loss: Loss, from: string): string {
   if (loss.kind === 'nothing') return 'no acknowledged write'
+  if ('isWaived' in loss)
+    return `all writes since the two servers lost contact: none if ${from} has been off since then, but it may have kept running`
   if (loss.kind !== 'since-copy')
     return `all writes since its mirror became outdated${'since' in loss ? ` at ${loss.since}` : ''}`
   const bound =

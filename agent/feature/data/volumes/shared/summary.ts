@@ -40,6 +40,8 @@ export interface VolumeSummary extends Claimed {
   policy?: CopyPolicy
   /** Why a volume that prefers a mirror has none. */
   notMirrored?: string
+  /** The primary may continue without its mirror and without quorum, so a failover needs a person. */
+  lacksThirdVote?: true
   sizeBytes: number
   usedBytes?: number
   /** The usage at which the filesystem is full. */

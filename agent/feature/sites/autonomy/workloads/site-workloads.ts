@@ -92,7 +92,9 @@ export class SiteWorkloads implements PodGate {
     const uid = uidOf(pod)
     const hasQuorum = this.#options.siteLogs.own?.status.leader !== undefined
     // Even an outdated record is enough for a pod that no other server can replace.
-    const isGranted = this.#granted.has(uid) || (!hasQuorum && !isOfJob(pod) && isPinned(pod, facts.store))
+    const isGranted =
+      this.#granted.has(uid) ||
+      (!hasQuorum && !isOfJob(pod) && isPinned(pod, facts.store, this.#options.podGates.staysHere))
     if (isGranted && facts.records.get<PodRecord>(`pods/${keyOf(pod)}`)?.value.uid === uid) return undefined
     const verdict = hasQuorum
       ? claim(facts, pod, false)

@@ -18,6 +18,7 @@ import { nodeNamed, pinsItsNode, unsharedStorageOf, workloadOf } from './facts.t
 import { fenceObstacle, fenceRecoveryMs, isResetFor } from './fence-time.ts'
 import { type Outcome, stops, withoutFailover } from './prediction.ts'
 import type { Scenario } from './scenario.ts'
+import { waiverObstacle } from './waiver.ts'
 
 /** `candidates` is present if the pod is replaced. The scheduler may still refuse them. */
 export type Replacement = Outcome & { candidates?: Node[] }
@@ -82,6 +83,8 @@ function withVolumes(pod: Pod, dead: Node, candidates: Node[], scenario: Scenari
   const allowed = candidates.filter((node) => matchesNodeAffinity(pod, node))
   if (allowed.length === 0)
     return stops('no-matching-node', `its node selector matches no neighbour of ${nameOf(dead)}`)
+  const waived = waiverObstacle(set, scenario)
+  if (waived) return waived
   const forecast = forecastFailover(set, dead, allowed, facts.nowMs)
   if ('refusal' in forecast) {
     const names = set.map(({ spec }) => spec.claim.name).join(', ')

@@ -9,6 +9,7 @@ import { fenceObstacle } from './fence-time.ts'
 import { type Outcome, withoutFailover } from './prediction.ts'
 import { recoversAfter } from './replacement.ts'
 import type { Scenario } from './scenario.ts'
+import { isWaived, waiverObstacle } from './waiver.ts'
 
 /** The new file server's start, and its wait for the locks of the dead server's pods. */
 const serverStartMs = 25_000
@@ -23,11 +24,17 @@ export function shareOutcomes(pod: Pod, scenario: Scenario): Outcome[] {
     const { claim, mode, policy } = volume.spec
     const isGuarded = mode === 'copied' && policy.failover === 'auto' && usesSiteLog(namespace, scenario)
     if (volume.status.primary !== failure.node)
-      return (isGuarded && quorumObstacle(namespace, scenario, `the PVC ${claim.name} is frozen`)) || []
+      return (
+        (isGuarded &&
+          !isWaived(volume, scenario) &&
+          quorumObstacle(namespace, scenario, `the PVC ${claim.name} is frozen`)) ||
+        []
+      )
     if (survivors.length === 0) return withoutSurvivors(scenario)
     const obstacle =
       quorumObstacle(namespace, scenario, `the PVC ${claim.name} does not fail over`) ??
       controllerObstacle(namespace, scenario) ??
+      waiverObstacle([volume], scenario) ??
       (isGuarded ? fenceObstacle(scenario) : undefined)
     if (obstacle) return obstacle
     const forecast = forecastFailover([volume], nodeNamed(facts, failure.node), survivors, facts.nowMs)

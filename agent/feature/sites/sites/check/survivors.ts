@@ -15,27 +15,29 @@ import { type Outcome, stops } from './prediction.ts'
 import { isReady } from './readiness.ts'
 import { recoversAfter } from './replacement.ts'
 import type { Scenario } from './scenario.ts'
+import { isWaived } from './waiver.ts'
 
 export function survivorOutcome(pod: Pod, scenario: Scenario): Outcome {
   const { facts, failure } = scenario
   const namespace = namespaceOf(pod)
   const volumes = storageOf(pod, facts).flatMap(({ volume }) => volume ?? [])
+  const storage = (name: string) => {
+    const found = facts.storage.get(keyFor(namespace, name))
+    return { ...found, staysHere: found?.volume && isWaived(found.volume, scenario) }
+  }
   const isGuarded =
     usesSiteLog(namespace, scenario) &&
     !isEdgeNode(nodeNamed(facts, pod.spec?.nodeName)) &&
-    guardReasons(pod, (name) => facts.storage.get(keyFor(namespace, name)) ?? {}, cronJobOf(pod, facts))
+    guardReasons(pod, storage, cronJobOf(pod, facts))
   const frozen = isResetFor(pod, scenario)
     ? quorumObstacle(namespace, scenario, 'its pods are frozen, and their server is reset')
     : isGuarded && quorumObstacle(namespace, scenario, 'its pods are frozen')
   if (frozen) return frozen
-  if (!volumes.some(({ status: { mirror } }) => mirror?.state === 'current' && mirror.peer === failure.node))
-    return { outcome: 'continues' }
-  return (
-    quorumObstacle(namespace, scenario, 'its mirrored volume accepts no writes') ?? {
-      ...recoversAfter(reactionMs),
-      lossSeconds: 0,
-    }
-  )
+  const paused = volumes.filter(({ status: { mirror } }) => mirror?.state === 'current' && mirror.peer === failure.node)
+  if (paused.length === 0) return { outcome: 'continues' }
+  const needsQuorum = paused.some((volume) => !isWaived(volume, scenario))
+  const held = needsQuorum && quorumObstacle(namespace, scenario, 'its mirrored volume accepts no writes')
+  return held || { ...recoversAfter(reactionMs), lossSeconds: 0 }
 }
 
 /** The facts have no Jobs, but a Job's name is that of its CronJob and a number. */

@@ -7,6 +7,7 @@ import type { Address } from '../../../../../network/address/address.ts'
 import { peerOf } from '../../../../../network/inter-node/peer.ts'
 import type { HolderContext, HolderPlugin } from '../../holder/plugin.ts'
 import { deviceFileIn } from '../../image/image-file.ts'
+import { ThirdVote } from '../../site/third-vote.ts'
 import { removeDevices } from '../from-drbd/device.ts'
 import { drbdNoteOf } from '../from-drbd/stored-state.ts'
 import { DrbdVolume } from '../from-drbd/volume.ts'
@@ -61,7 +62,10 @@ export function startMirrors(context: HolderContext): HolderPlugin {
     },
     routeTo: (peer) => routeTo(context, peer),
     networkTo: (peer) => context.storageNetwork?.networkTo(peer),
+    thirdVote: new ThirdVote(context.node),
+    isUnguarded: (pod) => context.node.podGates.hold(pod, true) !== undefined,
   }
+  context.node.podGates.staysHere = (name) => running(name)?.staysHere === true
   const volumeNamed = (name: string): MirroredVolume => {
     const volume = running(name)
     if (!volume) throw new Error(`node ${nodeName} holds no mirror of ${name}`)

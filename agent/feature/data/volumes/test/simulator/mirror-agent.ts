@@ -3,7 +3,7 @@ import type { VolumeState } from '../../../../../../api/object/volume-kind.ts'
 import { MirrorError } from '../../../../../../mesh/mirror/error.ts'
 import type { Outdating } from '../../../../../../mesh/mirror/primary.ts'
 import type { VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
-import type { DiskState } from '../../holder/decisions.ts'
+import { type DiskState, isSealed } from '../../holder/decisions.ts'
 import type { MirrorNote, OfferedImage, PrimaryStep } from '../../mirror/decisions.ts'
 import type { MirrorModel } from './mirror-model.ts'
 import { type Server, type Task, Violation, type World } from './world.ts'
@@ -61,8 +61,11 @@ export class MirrorAgent {
     mirror.close()
     yield
     if (!world.decide.isFit(seen, mirror.header!, note)) yield* this.#store('decline', seen)
-    else if (request(() => mirror.openPrimary(seen.epoch, world.decide.isForced(seen, note))))
-      world.note(server.name, 'opened', `in epoch ${seen.epoch}`)
+    else {
+      note.waiver &&= { ...note.waiver, state: 'ended' }
+      if (request(() => mirror.openPrimary(seen.epoch, world.decide.isForced(seen, note))))
+        world.note(server.name, 'opened', `in epoch ${seen.epoch}`)
+    }
   }
 
   *advance(): Task {
@@ -105,7 +108,8 @@ export class MirrorAgent {
     const status = this.#status()
     if (!status) return 'wait'
     this.#heldSinceMs = status.isServing ? undefined : (this.#heldSinceMs ?? world.nowMs)
-    return world.decide.primaryStep(state(), status, image()!.note, world.nowMs - this.#heldSinceMs! >= patienceMs)
+    const isOverdue = world.nowMs - this.#heldSinceMs! >= patienceMs
+    return world.decide.primaryStep(state(), status, image()!.note, isOverdue, isSealed(state(), image()!))
   }
 
   *#takeStep(): Task {
@@ -118,10 +122,14 @@ export class MirrorAgent {
     yield
     if (step === 'disconnect') mirror.disconnect()
     else if (step === 'advance-epoch') request(() => mirror.role && mirror.openPrimary(seen.epoch))
-    else if (step === 'force') request(() => mirror.continueAlone(note.forced!))
-    else if (step === 'confirm') yield* this.#store('markCurrent', seen)
+    else if (step === 'force' && !note.permitUse) request(() => mirror.continueAlone(note.forced!))
+    else if (step === 'force') for (own.pending = { ...note.permitUse! }; own.pending;) yield
+    else if (step === 'use-permit') {
+      note.permitUse = { epoch: seen.epoch, count: outdatedCount + 1 }
+      world.note(server.name, 'permit used')
+    } else if (step === 'confirm') yield* this.#store('markCurrent', seen)
     else if (step === 'give-up') {
-      if (!isAlone) yield* this.#store('decline', seen)
+      if (!isAlone && !world.decide.hasPermit(mirror.header!, note)) yield* this.#store('decline', seen)
       server.hasPod = false
       mirror.close()
     } else {
@@ -158,7 +166,7 @@ export class MirrorAgent {
       setAside()
       return false
     }
-    own.note = { peer: from }
+    own.note = { ...own.note, peer: from, forced: undefined }
     own.mirror.pair('standby', { ...route, key })
     return true
   }

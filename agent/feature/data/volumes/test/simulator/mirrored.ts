@@ -2,7 +2,7 @@
 import { isCurrentPeer } from '../../decision/handover.ts'
 import { trustsPeer } from '../../decision/mode.ts'
 import type { HolderReport } from '../../holder/report.ts'
-import { isForced, mayPromote } from '../../mirror/decisions.ts'
+import { hasWaived, isForced, mayPromote } from '../../mirror/decisions.ts'
 import { HolderModel } from './holder.ts'
 import { MirrorAgent, type MirrorImage, request } from './mirror-agent.ts'
 import { MirrorModel } from './mirror-model.ts'
@@ -83,9 +83,10 @@ export class MirroredModel extends HolderModel<MirrorImage> implements Model {
       throw new Violation('lost write', `the pod on ${stored.primary} does not see an acknowledged write`)
     if (![...this.images.values()].some(({ mirror }) => contains(mirror.data, acknowledged)))
       throw new Violation('lost write', 'no disk has all acknowledged writes')
-    const replica = this.images.get(standby!)?.mirror
+    const { mirror: replica, note = {} } = this.images.get(standby!) ?? {}
     // A new image has not met any primary yet.
     if (stored.mirror?.state !== 'current' || !replica?.header?.peerId || replica.header.isOutdated) return
+    if (hasWaived(note) && !stored.handover?.flushed) return
     if (!contains(replica.data, acknowledged))
       throw new Violation('lost write', `the current mirror on ${standby!.name} lacks an acknowledged write`)
   }
@@ -147,18 +148,24 @@ export class MirroredModel extends HolderModel<MirrorImage> implements Model {
       image.primaryEpoch = image.sealedAt = undefined
   }
 
-  protected isFlushed(server: Server, { mirror }: MirrorImage, to = ''): boolean {
+  protected isFlushed(server: Server, { mirror, note }: MirrorImage, to = ''): boolean {
     this.served.delete(server)
-    return mirror.role === 'primary' && mirror.link === 'in-sync' && isCurrentPeer(this.stateOf(server), to)
+    return (
+      mirror.role === 'primary' &&
+      this.world.decide.isInSync(mirror.status!, note) &&
+      isCurrentPeer(this.stateOf(server), to)
+    )
   }
 
   protected mayRetire({ mirror }: MirrorImage): boolean {
     return !mirror.role
   }
 
-  protected details({ mirror: { header, stopReason } }: MirrorImage): Partial<HolderReport> {
+  protected details({ mirror: { header, stopReason }, note }: MirrorImage): Partial<HolderReport> {
     const isBehind = !this.world.decide.mayPromote(header!) || stopReason !== undefined
-    return { mirror: { state: header!.isConsistent ? 'disconnected' : 'resyncing', isBehind } }
+    return {
+      mirror: { state: header!.isConsistent ? 'disconnected' : 'resyncing', isBehind, hasWaived: hasWaived(note) },
+    }
   }
 
   /** A slow disk delays the request, and a new agent with a stale view may meanwhile see the two images in sync. */

@@ -8,6 +8,7 @@ import { type Decisions, decisions } from './decisions.ts'
 import { DisasterModel, MildDisasterModel } from './disasters.ts'
 import { ForcedModel } from './forced.ts'
 import { MirroredModel } from './mirrored.ts'
+import { WaivedModel } from './waived.ts'
 import { type Model, type Server, type Task, Violation, World } from './world.ts'
 
 const faultyRounds = 500
@@ -23,13 +24,14 @@ const models = {
   copied: CopiedModel,
   mirrored: MirroredModel,
   forced: ForcedModel,
+  waived: WaivedModel,
   disasters: DisasterModel,
   mild: MildDisasterModel,
 }
 export type Scenario = keyof typeof models
 
 export function simulate(scenario: Scenario, seed: number, broken: Partial<Decisions> = {}): Outcome {
-  const mode = scenario === 'mirrored' || scenario === 'forced' ? 'mirrored' : 'copied'
+  const mode = ['mirrored', 'forced', 'waived'].includes(scenario) ? 'mirrored' : 'copied'
   const random = new Random(seed)
   const spec: VolumeSpec = {
     mode,
@@ -110,6 +112,32 @@ class Simulation {
       this.#converge()
       world.late = undefined
     }
+    this.#converge()
+    if (model instanceof WaivedModel) this.#loseStandbyAndQuorum(model)
+  }
+
+  /** The primary must keep writing, also after a reboot. The third vote must then bring the automatic failover back. */
+  #loseStandbyAndQuorum(model: WaivedModel): void {
+    const { world } = this
+    model.hasThirdVote = false
+    this.#converge()
+    const { primary, mirror } = world.stored
+    if (mirror?.state !== 'current' || !world.server(primary).hasPod) return
+    for (const server of world.servers) server.hasQuorum = false
+    this.#powerOff(world.server(mirror.peer), false)
+    for (const reboots of [world.random.chance(0.5), true]) {
+      if (reboots) {
+        this.#powerOff(world.server(primary), false)
+        world.server(primary).revision = world.revisions.length - 1
+        this.#start(world.server(primary))
+      }
+      for (let round = 0, before = world.acknowledged; world.acknowledged === before; round++) {
+        if (round > healedRounds) throw new Violation('no convergence', 'the primary waits for its dead standby')
+        this.#round()
+      }
+    }
+    world.note(primary, 'wrote without quorum')
+    model.hasThirdVote = true
     this.#converge()
   }
 

@@ -5,7 +5,7 @@ import { simulateSite } from './site.ts'
 
 const seeds = Number(process.env.SEEDS ?? 10_000)
 
-for (const scenario of ['copied', 'mirrored', 'forced', 'disasters'] as const) {
+for (const scenario of ['copied', 'mirrored', 'forced', 'waived', 'disasters'] as const) {
   test(
     `the scenario ${scenario} is safe and converges for ${seeds} seeds`,
     () => console.log(simulateSeeds(scenario, seeds)),

@@ -14,6 +14,7 @@ test.each<[Scenario, number, string[]]>([
   ['copied', 100, ['divergence']],
   ['mirrored', 40, ['frozen', 'decline', 'left', 'node removed']],
   ['forced', 20, ['force', 'divergence']],
+  ['waived', 20, ['permit used', 'waiver ended', 'wrote without quorum']],
 ])('the scenario %s is safe under faults, and converges for %d seeds', (scenario, seeds, events) => {
   const counts = simulateSeeds(scenario, seeds)
   for (const name of ['failover', 'handover', 'image deleted', ...events])

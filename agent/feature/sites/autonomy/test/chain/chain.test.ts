@@ -33,6 +33,7 @@ const rare = new Set([
     'mirror-primary-disk-error',
     'mirror-leave-without-quorum',
     'mirror-split-brain',
+    'mirror-waived-standby-dies',
   ]),
 )
 rare.add('large-pulled-cable').add('large-two-voters-die').add('mirror-port-closed')

@@ -59,7 +59,8 @@ export class Client {
       running.some(({ server: { guard } }) => guard.isHung && guard.files.order?.usesGrants)
     if (running.length > 1 && shop.isGuarded && !mayOverlap) this.#violated('two pods run')
     for (const { server, pod } of running) {
-      if (shop.isGuarded && shop.isFenced(server)) this.#violated(`${server.name} runs its pod although it is fenced`)
+      if (shop.isGuarded && shop.isFenced(server) && !server.mirror.hasPermit)
+        this.#violated(`${server.name} runs its pod although it is fenced`)
       const startedMs = this.#startedMs.get(pod) ?? nowMs
       this.#startedMs.set(pod, startedMs)
       if (nowMs - startedMs >= containerStartMs) this.#writeOn(server, startedMs)

@@ -77,6 +77,12 @@ function needsOf(server: Server, parts: AgentParts) {
   const consensus = {
     clock: world.clock,
     pair: { setSitePair() {} },
+    participants: members.map(({ key }) => key),
+    status: { configuration: { voters: ['office-1'] } },
+    onCheck(listener: () => void) {
+      const timer = setInterval(listener, 1000)
+      return () => clearInterval(timer)
+    },
     get leaderSilenceMs() {
       return server.lostMainMs === undefined ? 0 : world.clock.monotonicMs() - server.lostMainMs
     },

@@ -49,7 +49,7 @@ export async function startHolders(server: Server, node: Needs): Promise<(how: S
       events: { record() {} },
       plugins: [
         { hold: (held) => holdCopies(server.faults.affectingVolume(held), links!) },
-        mirrorPlugin(server),
+        mirrorPlugin(server, node as never),
         await startContacts({ node } as never),
       ],
       isShuttingDown: (): boolean => shutdown.isShuttingDown,

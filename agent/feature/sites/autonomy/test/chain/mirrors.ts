@@ -1,11 +1,14 @@
 /** Runs the product's mirrors on the volume simulator's model of the mirror process. */
 
 import type { CheckStatus, VolumeRequests, VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
+import type { HolderNeeds } from '../../../../data/volumes/holder/needs.ts'
 import type { HolderPlugin } from '../../../../data/volumes/holder/plugin.ts'
+import { hasPermit } from '../../../../data/volumes/mirror/decisions.ts'
 import { MirroredVolume } from '../../../../data/volumes/mirror/mirrored-volume.ts'
 import { mirrorCall } from '../../../../data/volumes/mirror/peer-rpc.ts'
 import { mirrorPort } from '../../../../data/volumes/mirror/route.ts'
-import type { MirrorNode } from '../../../../data/volumes/mirror/side.ts'
+import { type MirrorNode, noteOf } from '../../../../data/volumes/mirror/side.ts'
+import { ThirdVote } from '../../../../data/volumes/site/third-vote.ts'
 import type { MirrorModel } from '../../../../data/volumes/test/simulator/mirror-model.ts'
 import type { MemoryImage } from './images.ts'
 import { after } from './process.ts'
@@ -48,6 +51,12 @@ export class MirrorProcess {
   /** Whether I/O on the mounted volume would wait. */
   get isHolding(): boolean {
     return this.#image?.isMounted === true && this.model?.role === 'primary' && !this.#flushes()
+  }
+
+  /** Its pod then needs no guard, because no other server can get the volume. */
+  get hasPermit(): boolean {
+    const image = this.#image
+    return image?.mirror.header !== undefined && hasPermit(image.mirror.header, noteOf(image as never))
   }
 
   get isPeerReachable(): boolean {
@@ -176,7 +185,7 @@ export class MirrorProcess {
   }
 }
 
-export function mirrorPlugin(server: Server): HolderPlugin {
+export function mirrorPlugin(server: Server, needs: HolderNeeds): HolderPlugin {
   const { name, images, links, mirror, faults, world } = server
   const node: MirrorNode = {
     name,
@@ -204,7 +213,10 @@ export function mirrorPlugin(server: Server): HolderPlugin {
     ask: (peer, volume, message) => mirrorCall.ask(links as never, peer, { ...message, volume }),
     routeTo: async () => ({ local: '192.0.2.1', remote: '192.0.2.2', port: mirrorPort }),
     networkTo: () => undefined,
+    thirdVote: new ThirdVote(needs),
+    isUnguarded: (pod) => needs.podGates.hold(pod, true) !== undefined,
   }
+  needs.podGates.staysHere = () => mirror.volume?.staysHere === true
   mirror.volume = undefined
   mirrorCall.serve(links as never, async (message, peer) => {
     if (!mirror.volume || mirror.volume.isStopped) throw new Error(`${name} holds no mirror`)

@@ -268,6 +268,7 @@ export class Shop {
       ? volume.status.mirror.state === 'current'
       : this.standby?.images.list()[0]?.newest?.version.epoch === volume.status.epoch
     if (volume.status.mirror && this.primary.mirror.status?.link !== 'in-sync') return 'the mirror is not in sync'
+    if (volume.status.mirror && this.standby.mirror.volume?.report().mirror?.hasWaived) return 'the failover is waived'
     if (!hasReplica || volume.status.handover) return 'the volume has no replica'
     if (
       servers.some(

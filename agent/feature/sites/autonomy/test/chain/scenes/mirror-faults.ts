@@ -16,11 +16,19 @@ import {
   mirrorHistory,
   reboot,
 } from './mirror-steps.ts'
+import { guarded } from './situation.ts'
 
 /** The cluster's store then decides about the volume, and the site cannot reach it. */
 async function loseQuorum(shop: Shop): Promise<void> {
   await shop.unbind()
   shop.setLine(false)
+}
+
+/** Cuts the site off, until the standby has waived its failover. */
+async function waive(shop: Shop, isBound: boolean): Promise<void> {
+  await (isBound ? shop.setLine(false) : loseQuorum(shop))
+  await expectWithin(shop, 30, 'the standby waives its failover', () => shop.primary.mirror.hasPermit)
+  await shop.wait(2)
 }
 
 async function outdate({ shop, primary, standby }: Cast): Promise<void> {
@@ -145,6 +153,36 @@ export const mirrorFaults: Record<string, History> = {
     await reboot([primary])
     await expectServedBy(shop, primary, 30, 'a primary that is alone needs no quorum')
   }),
+  'waived-standby-dies': mirrorHistory(async ({ shop, primary, standby, seed }) => {
+    await waive(shop, seed % 2 === 0)
+    standby.cutPower()
+    await shop.wait(30)
+    await expectServedBy(shop, primary, 1, 'the primary continues alone')
+    await reboot([primary])
+    await expectServedBy(shop, primary, 150, 'a primary that is alone needs no quorum')
+  }),
+  /** The Volume still calls the mirror current. */
+  'failover-after-waiver': mirrorHistory(async ({ shop, primary, standby, seed }) => {
+    await waive(shop, seed % 2 === 0)
+    standby.cutPower()
+    await shop.wait(20)
+    primary.cutPower()
+    shop.setLine(true)
+    standby.start()
+    await shop.wait(200)
+  }),
+  /** The standby may take over only when the primary's pod has its guard back. */
+  'cable-pulled-after-waiver': mirrorHistory(
+    async ({ shop, primary, standby }) => {
+      await waive(shop, true)
+      shop.setLine(true)
+      for (let steps = 0; steps < 3000 && standby.mirror.volume!.report().mirror?.hasWaived; steps++)
+        await shop.wait(0.01)
+      primary.setCable(false)
+      await expectServedBy(shop, standby, 60, 'the mirror takes over')
+    },
+    { shapes: guarded },
+  ),
   'primary-is-forced': mirrorHistory(async ({ shop, primary, standby }) => {
     await loseQuorum(shop)
     standby.cutPower()

@@ -128,13 +128,35 @@ export const situations = {
     act: ({ standby }) => standby.cutPower(),
   },
   'standby-and-arbiter': {
-    situation: 'The standby and the third vote fail within a minute',
+    situation: 'The standby and the third vote fail at the same time',
     result: 'waits',
-    remark: takeover,
+    remark: `The primary cannot tell that from a pulled cable. ${takeover}`,
     shapes: withArbiter,
     async act({ shop, standby }) {
       shop.setArbiter(false)
-      await shop.wait(0, 50)
+      await shop.wait(0, 15)
+      standby.cutPower()
+    },
+  },
+  'standby-dies-during-cut': {
+    situation: 'The standby loses power 30 s or more after the site was cut off',
+    result: { mirrored: 'pauses' },
+    remark:
+      'The standby has [waived its failover](failover.md#mirrors-without-a-third-vote), or the primary has the only vote.',
+    shapes: { thirdVote: ['cluster'] },
+    async act({ shop, standby }) {
+      shop.setLine(false)
+      await shop.wait(30, 80)
+      standby.cutPower()
+    },
+  },
+  'two-of-three-die': {
+    situation: 'The third server loses power, and the standby 20 s or more later',
+    result: { mirrored: 'pauses' },
+    shapes: { thirdVote: ['third server'] },
+    async act({ shop, primary, standby }) {
+      primary.others.find((other) => other !== standby)!.cutPower()
+      await shop.wait(20, 40)
       standby.cutPower()
     },
   },
