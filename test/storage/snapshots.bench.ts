@@ -86,10 +86,7 @@ async function measure(executable: string, content: string): Promise<Record<stri
       until('s2 has a copy', async () => (await newest()) !== undefined, limitMs),
     )
     const sentBytes = async (): Promise<number> =>
-      JSON.parse(await s2.host.output(['ip', '-json', '-stats', 'link'])).reduce(
-        (sum, link) => sum + (link.ifname.startsWith('eth') ? link.stats64.rx.bytes : 0),
-        0,
-      )
+      JSON.parse(await s2.host.output(['ip', '-json', '-stats', 'link', 'show', 'eth0']))[0].stats64.rx.bytes
     const [version, before] = [await newest(), await sentBytes()]
     await python(
       `file = open(f'{sys.argv[1]}/' + ('large' if os.path.exists(f'{sys.argv[1]}/large') else '0/0'), 'r+b'); file.write(os.urandom(1000)); file.close()`,

@@ -2,17 +2,17 @@
 
 import type { Range } from '../geometry.ts'
 import { type AreaName, combinedBytes, fromCombined, piecesOf, toCombined } from '../snapshots/areas.ts'
-import type { LinuxFile, OpenImage } from './disk-file.ts'
+import type { OpenImage } from './open-image.ts'
 
 const areas = ['image', 'store'] as const
 
 export class CombinedFile implements OpenImage {
   onWritten: ((bytes: Uint8Array) => void) | undefined
-  readonly #files: Record<AreaName, LinuxFile>
+  readonly #files: Record<AreaName, OpenImage>
   /** Changed since their last sync began. Syncing an unchanged store would cost each commit a second flush of the disk. */
   readonly #changed = new Set<AreaName>(areas)
 
-  constructor(files: Record<AreaName, LinuxFile>) {
+  constructor(files: Record<AreaName, OpenImage>) {
     this.#files = files
   }
 

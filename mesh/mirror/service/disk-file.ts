@@ -4,12 +4,12 @@ import { close, fdatasync, constants as fileFlags, open as openFile, read, write
 import { constants } from 'node:os'
 import { promisify } from 'node:util'
 import type { Range } from '../geometry.ts'
-import type { ImageFile } from '../ports.ts'
 import { pageBytes } from './buffers.ts'
 import { CombinedFile } from './combined-file.ts'
 import type { VolumeFiles } from './control.ts'
 import { sleep } from './event-loop.ts'
 import { checked, errno, lastError, libc } from './libc.ts'
+import type { OpenImage } from './open-image.ts'
 import { SpaceFloor } from './space-floor.ts'
 
 const [adviseRandom, adviseDontNeed] = [1, 4]
@@ -43,16 +43,6 @@ async function transferAll(call: Transfer, fd: number, offset: number, bytes: Ui
     if (count === 0) throw new Error(`the file ends before offset ${offset + bytes.length}`)
     done += count
   }
-}
-
-export interface OpenImage extends ImageFile {
-  /** Linux reports a lost write only once, and the core ignores it while it closes. */
-  readonly syncError: Error | undefined
-  /** Called with the bytes of each write that has succeeded. */
-  onWritten: ((bytes: Uint8Array) => void) | undefined
-  /** Set while the cache is known to be right, so that opening the image need not drop it. */
-  keepsCache: boolean
-  close(): Promise<void>
 }
 
 export class LinuxFile implements OpenImage {

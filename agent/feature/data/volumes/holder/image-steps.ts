@@ -2,8 +2,8 @@
 
 import { imageBytesFor, modeOf } from '../../../../../api/object/volume-kind.ts'
 import { withRetiring } from '../decision/primary-change.ts'
+import { isDiverged } from '../image/image.ts'
 import { succeeds } from '../image/program.ts'
-import { isDiverged } from '../image/store.ts'
 import { hasSuccessor, isAbandoned, isFullyHeld } from './decisions.ts'
 import { makeRoom } from './growth.ts'
 import type { HeldState } from './held-state.ts'

@@ -10,7 +10,6 @@ import type { Peers } from '../../../../framework/peer-rpc.ts'
 import type { Requeue } from '../../../../framework/reconciler.ts'
 import type { VolumeUser } from '../../../../worker/volume-users.ts'
 import type { Image, ImageStore } from '../image/image.ts'
-import type { MirrorProcess } from '../mirror/node/process.ts'
 import type { PlaceVersion } from '../shared/place.ts'
 import type { StorageNetwork } from '../storage-network/storage-network.ts'
 import type { HolderNeeds } from './needs.ts'
@@ -126,7 +125,6 @@ export interface HolderContext {
   nodeName: string
   peers: Peers
   images: ImageStore
-  mirrorProcess: MirrorProcess
   reports: HolderReports
   log: Logger
   /** What earlier features provide. */

@@ -1,5 +1,4 @@
 /** How a primary puts the mirror below a plain image. See DESIGN.md. */
-import { sizeText } from '../control/objects.ts'
 import { conversionOf } from '../decision/conversion-fence.ts'
 import { trustsPeer } from '../decision/mode.ts'
 import { withOutdatedMirror } from '../decision/primary-change.ts'
@@ -63,7 +62,7 @@ export class PrimaryMode {
     if (this.#growsOffline && mayRestart)
       await this.#restartPods(
         'Resizing',
-        `grow to ${sizeText(held.image.record.sizeBytes)} on a node without CAP_SYS_RESOURCE`,
+        `grow to ${Math.ceil(held.image.record.sizeBytes / 2 ** 20)}Mi on a node without CAP_SYS_RESOURCE`,
       )
     const obstacle = this.#failure ? 'failed' : this.#isDue && !mayRestart ? 'in-use' : undefined
     if (spec.prefersMirror) await publishReadiness(held, held.layer ? 'ready' : obstacle)

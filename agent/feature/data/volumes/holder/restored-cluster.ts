@@ -4,7 +4,7 @@
  */
 import type { VolumeState } from '../../../../../api/object/volume-kind.ts'
 import type { ImageRecord } from '../image/image.ts'
-import { isUserSnapshot } from '../image/store.ts'
+import { isUserSnapshot } from '../image/image.ts'
 import { withForgottenHolder } from './decisions.ts'
 import type { HeldState } from './held-state.ts'
 

@@ -1,11 +1,21 @@
 /** A volume on one node: its blocks, its snapshots, and on a primary or a former primary its writable `data`. */
 import type { VolumeMode, VolumeSpec } from '../../../../../api/object/volume-kind.ts'
+import type { MirrorControl, VolumeStatus } from '../../../../../mesh/mirror/service/control.ts'
 import type { FilesystemPrograms } from '../../../../payload/filesystem-programs.ts'
-import type { MirrorProcess } from '../mirror/node/process.ts'
 
 export interface ImageHost {
   programs(): Promise<FilesystemPrograms>
-  mirrorProcess: Pick<MirrorProcess, 'attach' | 'start' | 'volumes'>
+  mirrorProcess: {
+    readonly volumes: Readonly<Record<string, VolumeStatus>>
+    /** Called with a volume whose status has changed, also because the process has died. */
+    onChange: (volume: string) => void
+    /** Undefined if no process runs. */
+    attach(): Promise<MirrorControl | undefined>
+    /** Starts the process if it does not run. */
+    start(): Promise<MirrorControl>
+    /** Leaves the process running, unless it is idle. */
+    stop(): Promise<void>
+  }
 }
 
 /** Stored beside the image file, and always written durably before the change that it announces. */
@@ -59,6 +69,9 @@ export interface Snapshot {
   /** When it was created on this node. */
   createdAtMs: number
 }
+
+export const isDiverged = ({ name }: { name: string }): boolean => name.startsWith('diverged')
+export const isUserSnapshot = ({ name }: { name: string }): boolean => name.startsWith('user-')
 
 /** A snapshot's files, in a folder that is named after it. */
 export type SnapshotFolder = AsyncDisposable & { path: string }

@@ -22,7 +22,7 @@ import type { HolderNeeds } from '../holder/needs.ts'
 import { NodeHolders } from '../holder/node-holders.ts'
 import type { HolderContext, HolderPlugin } from '../holder/plugin.ts'
 import { succeeds } from '../image/program.ts'
-import { DiskImageStore } from '../image/store.ts'
+import { DiskImageStore } from '../image/store/store.ts'
 import { mirrorObstacle } from '../mirror/host.ts'
 import { MirrorProcess, processDirectoryOf } from '../mirror/node/process.ts'
 import { NodeShares } from '../sharing/node-shares.ts'
@@ -102,7 +102,6 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
     node,
     peers,
     storageNetwork,
-    mirrorProcess,
     volume,
     canMirror,
     siteOf: (name) => siteOf(nodeOf(name)),

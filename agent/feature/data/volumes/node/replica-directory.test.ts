@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, renameSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { dataDirectoryAt } from '../../../../framework/data-directory.ts'
-import { DiskImageStore } from '../image/store.ts'
+import { DiskImageStore } from '../image/store/store.ts'
 import { applyReplicaDirectory, replicaDirectoryObstacle } from './replica-directory.ts'
 
 let places: ReturnType<typeof dataDirectoryAt>

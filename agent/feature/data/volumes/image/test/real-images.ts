@@ -10,7 +10,7 @@ import { MirrorProcess, mirrorProcessesOf } from '../../mirror/node/process.ts'
 import type { Image, ImageHost, ImageStore, NewImage } from '../image.ts'
 import { deviceFileIn } from '../image-file.ts'
 import { releaseImages } from '../loop.ts'
-import { DiskImageStore } from '../store.ts'
+import { DiskImageStore } from '../store/store.ts'
 
 /** Has the host's programs, because unpacking the payload takes seconds. Whole nodes run the bundled programs. */
 export const hostOf = (directory: string): ImageHost & { mirrorProcess: MirrorProcess } => ({

@@ -18,7 +18,8 @@ import { chooseRoute, mirrorPort } from '../route.ts'
 import type { MirrorNode } from '../side.ts'
 
 export function startMirrors(context: HolderContext): HolderPlugin {
-  const { nodeName, peers, images, mirrorProcess: mirrors } = context
+  const { nodeName, peers, images } = context
+  const mirrors = images.host.mirrorProcess
   const volumes = new Map<string, MirroredVolume>()
   const running = (name: string): MirroredVolume | undefined => {
     if (volumes.get(name)?.isStopped) volumes.delete(name)

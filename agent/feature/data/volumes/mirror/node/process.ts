@@ -29,9 +29,8 @@ export const processDirectoryOf = ({ worker }: Pick<DataDirectory, 'worker'>): s
 
 const socketIn = (directory: string): string => join(directory, 'control.sock')
 
-/** The agent's connection to the node's mirror process, which runs only while a volume is open and outlives the agent. */
+/** The agent's connection to the node's mirror process, which runs only while a volume is open and outlives the agent. See `ImageHost`. */
 export class MirrorProcess {
-  /** Called with a volume whose status has changed, also because the process has died. */
   onChange = (_volume: string): void => {}
   #control: MirrorControl | undefined
   /** As last reported. It stays while the process is being upgraded. */
@@ -54,17 +53,14 @@ export class MirrorProcess {
     return this.#control?.status.volumes ?? this.#volumes
   }
 
-  /** Undefined if no process runs. */
   attach(): Promise<MirrorControl | undefined> {
     return this.#mutex.run('process', () => this.#connect())
   }
 
-  /** Starts the process if it does not run. */
   start(): Promise<MirrorControl> {
     return this.#mutex.run('process', async () => (await this.#connect()) ?? this.#launch())
   }
 
-  /** Leaves the process running, unless it is idle. */
   async stop(): Promise<void> {
     await this.#supervisor.stop()
     const control = this.#control

@@ -2,12 +2,12 @@ import { afterEach, beforeEach, expect, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { flushFilesystem, runDiskProgram } from '../../../../../mesh/program/program.ts'
-import { failureOf } from '../../../../../test/lab/failure.ts'
-import { until } from '../../../../../test/lab/until.ts'
-import type { Image, StreamId } from './image.ts'
-import { loopsBelow } from './loop.ts'
-import { killMirrorProcess, type RealImages, realImages } from './test/real-images.ts'
+import { flushFilesystem, runDiskProgram } from '../../../../../../mesh/program/program.ts'
+import { failureOf } from '../../../../../../test/lab/failure.ts'
+import { until } from '../../../../../../test/lab/until.ts'
+import type { Image, StreamId } from '../image.ts'
+import { loopsBelow } from '../loop.ts'
+import { killMirrorProcess, type RealImages, realImages } from '../test/real-images.ts'
 
 const mib = 2 ** 20
 let images: RealImages
@@ -124,7 +124,7 @@ test('a restart adopts the mount and drops an unfinished replacement; a finished
 
 test('reads format 1, and leaves an image of a later format alone', async () => {
   const folder = join(images.directory, 'pvc-1.1')
-  cpSync(join(import.meta.dir, 'test/format-1'), folder, { recursive: true })
+  cpSync(join(import.meta.dir, '../test/format-1'), folder, { recursive: true })
   writeFileSync(join(folder, 'image'), '')
   const { record } = (await images.reopen()).get('pvc-1')!
   expect(record).toMatchObject({ epoch: 3, primaryEpoch: 3, sealedAt: '812' })
@@ -136,14 +136,14 @@ test('reads format 1, and leaves an image of a later format alone', async () => 
 
 test("reads format 2 with its mirror's note", async () => {
   const folder = join(images.directory, 'pvc-2.1')
-  cpSync(join(import.meta.dir, 'test/format-2'), folder, { recursive: true })
+  cpSync(join(import.meta.dir, '../test/format-2'), folder, { recursive: true })
   writeFileSync(join(folder, 'image'), '')
   const { record } = (await images.reopen()).get('pvc-2')!
   expect(record).toMatchObject({ isLayered: true, notes: { mirror: { peer: 'b', forced: { epoch: 3, count: 1 } } } })
 })
 
 test('opens an ext4 image of format 3 with its snapshot and its ledger', async () => {
-  await runDiskProgram(['tar', '-C', images.directory, '-xzf', join(import.meta.dir, 'test/format-3.tar.gz')])
+  await runDiskProgram(['tar', '-C', images.directory, '-xzf', join(import.meta.dir, '../test/format-3.tar.gz')])
   const image = (await images.reopen()).get('a')!
   await image.mount()
   await using folder = await image.openSnapshot('user-1')

@@ -1,20 +1,25 @@
 import { existsSync, lstatSync } from 'node:fs'
 import { mkdir, readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
-import { syncDirectory } from '../../../../../mesh/file/atomic-file.ts'
-import { removeDurably } from '../../../../../mesh/identity/private-file.ts'
-import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
-import { BtrfsImage } from './btrfs/btrfs-image.ts'
-import { Ext4Image } from './ext4/ext4-image.ts'
-import type { Image, ImageHost, ImageRecord, ImageStore, NewImage } from './image.ts'
-import { checkedName, imageFileIn } from './image-file.ts'
-import { releaseImages } from './loop.ts'
-import { succeeds } from './program.ts'
-import { readRecord, writeRecord } from './record.ts'
-
-export const isDiverged = ({ name }: { name: string }): boolean => name.startsWith('diverged')
-export const isUserSnapshot = ({ name }: { name: string }): boolean => name.startsWith('user-')
+import { KeyedMutex } from '../../../../../../mesh/concurrency/keyed-mutex.ts'
+import { syncDirectory } from '../../../../../../mesh/file/atomic-file.ts'
+import { removeDurably } from '../../../../../../mesh/identity/private-file.ts'
+import { OwnDirectory } from '../../../../../../mesh/removal/own-directory.ts'
+import { BtrfsImage } from '../btrfs/btrfs-image.ts'
+import { Ext4Image } from '../ext4/ext4-image.ts'
+import {
+  type Image,
+  type ImageHost,
+  type ImageRecord,
+  type ImageStore,
+  isDiverged,
+  isUserSnapshot,
+  type NewImage,
+} from '../image.ts'
+import { checkedName, imageFileIn } from '../image-file.ts'
+import { releaseImages } from '../loop.ts'
+import { succeeds } from '../program.ts'
+import { readRecord, writeRecord } from '../record.ts'
 
 /**
  * A node's images, each in a folder `VOLUME.SERIAL` that is never renamed. If a crash leaves two finished images of one
