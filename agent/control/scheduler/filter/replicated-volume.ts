@@ -97,8 +97,7 @@ export function newImages(waiting: readonly PersistentVolumeClaim[], node: Node,
   })
 }
 
-/** Ends the reasons that need a person. The provisioner repeats a message that has it on the PVC. */
-export const folderAdvice = 'create the PVC with the class local-path'
+const folderAdvice = 'create the PVC with the class local-path'
 
 /** New `copied` and `mirrored` volumes need a node that supports them and has room for all of them. */
 export const volumeRoom: Filter = {

@@ -69,7 +69,7 @@ test('a new standby and a clone need room for the data, and the size reserves no
   const volumes = [{ name: 'clone', persistentVolumeClaim: { claimName: 'clone' } }]
   await scene.run('mirrored', [], { volumes, nodeSelector: { 'kubernetes.io/hostname': spare } }, 'reader')
   expect((await scene.volume()).status.mirror?.peer).not.toBe(spare)
-  expect(await scene.events()).toMatch(/ProvisioningFailed: .*enough free storage for 679Mi/)
+  expect(await scene.events()).toMatch(/WaitForPodScheduled: .*enough free storage for 679Mi/)
   await scene.setRoom(spare, 0.7)
   await scene.pass(15)
   expect(

@@ -32,7 +32,6 @@ import {
   selectedNodeAnnotation,
   waitsForConsumer,
 } from '../../../../control/object/volume-match.ts'
-import { folderAdvice } from '../../../../control/scheduler/filter/replicated-volume.ts'
 import { withScratchMark } from '../../../../worker/volume/local-path/scratch.ts'
 import type { NodeFacts } from '../decision/node-facts.ts'
 import { canHold, choosePrimary, place } from '../decision/placement.ts'
@@ -89,7 +88,7 @@ export function provisioner(view: VolumeView): ControllerDefinition {
       // The binder sets this when no existing PersistentVolume fits.
       const { [provisionerAnnotation]: asked, [selectedNodeAnnotation]: selected } = claim.metadata?.annotations ?? {}
       const reason = selected ? undefined : view.podsOfClaim(key).map(refusalOfScheduler).find(Boolean)
-      if (reason) fail(request, reason)
+      if (reason) writer.event(claim, 'Normal', 'WaitForPodScheduled', reason)
       if (asked !== volumeDriver) return undefined
       return volume ? finish(request, volume) : create(request, name)
     },
@@ -123,9 +122,11 @@ function isSupportKnown({ context }: VolumeView, site: string | undefined): bool
 }
 
 /** Only the scheduler knows which nodes a pod may use, so its reason is repeated on the PVC. */
-function refusalOfScheduler({ spec, status }: Pod): string | undefined {
-  const message = spec?.nodeName ? undefined : status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message
-  return message?.includes(folderAdvice) ? message.replace(/ preemption: .*/, '') : undefined
+function refusalOfScheduler(pod: Pod): string | undefined {
+  const scheduled = pod.spec?.nodeName ? undefined : pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
+  return scheduled?.reason === 'Unschedulable'
+    ? `The pod ${nameOf(pod)} is not scheduled: ${scheduled.message}`
+    : undefined
 }
 
 async function create(request: Request, name: string): Promise<number | undefined> {

@@ -77,7 +77,7 @@ test.each([{ freeBytes: 0 }, { lacksFilesystem: 'ext4' }])(
     await run()
     expect(await scene.volume()).toBeUndefined()
     expect(await scene.events()).toMatch(
-      /ProvisioningFailed: .*no second server for the volume's mirror.*class local-path/,
+      /WaitForPodScheduled: .*no second server for the volume's mirror.*class local-path/,
     )
     await publish('node-1', ['copied', 'mirrored'])
     expect((await scene.volume()).status.mirror?.state).toBe('current')
