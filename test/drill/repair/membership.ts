@@ -68,7 +68,7 @@ export async function promoteCopies(world: World, name: string): Promise<boolean
     const { ok, text } = await world.admin.run(command)
     // Nobody fences a server that has not rejoined since a restore or recovery, or the pods of a volume with manual failover.
     const isUnfenced = world.round.isRestored || volume.policy?.failover === 'manual'
-    const isOutdated = volume.copies.some(({ state }) => state === 'outdated')
+    const isOutdated = volume.lacksThirdVote || volume.copies.some(({ state }) => state === 'outdated')
     const needsForce = isOutdated || (isUnfenced && text.includes('make sure that it is off and add --force'))
     if (ok) continue
     if (!(needsForce && (await world.admin.succeeds(`${command} --force`)))) isDone = false

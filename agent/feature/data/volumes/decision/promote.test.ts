@@ -4,6 +4,7 @@ import type { HolderReport } from './holder-report.ts'
 import { confirmPrimary, promote } from './promote.ts'
 import { alone, copied, inSync, mirrored, newest, outdated, report } from './test/samples.ts'
 
+const waived = { mirror: { state: 'disconnected', hasWaived: true } } as const
 const flushed = (to: string): VolumeState => ({ ...copied, handover: { to, flushed: true } })
 
 test.each<[string, VolumeState, Partial<HolderReport>]>([
@@ -19,6 +20,8 @@ test.each<[string, VolumeState, Partial<HolderReport>]>([
   ['since-copy', flushed('a2'), { isUnchecked: true }],
   ['nothing', flushed('a2'), {}],
   ['nothing', mirrored, inSync],
+  ['no third vote', mirrored, waived],
+  ['nothing', { ...mirrored, handover: { to: 'a2', flushed: true } }, waived],
   ['use --force', outdated, inSync],
   ['use --force', mirrored, {}],
   ['use --force', mirrored, { ...inSync, isUnchecked: true }],

@@ -45,6 +45,8 @@ export function forecastFailover(
           report.currentAgoMs === undefined
             ? report.lagSeconds
             : Math.max(volume.spec.policy.everySeconds, Math.ceil(report.currentAgoMs / 1000)),
+        // The caller judges the third vote.
+        mirror: report.mirror && { ...report.mirror, hasWaived: false },
         currentAgoMs: undefined,
         bootWaitMs: undefined,
         primarySilentMs: delayMs,

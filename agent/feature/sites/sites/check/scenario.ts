@@ -29,6 +29,8 @@ export class Scenario {
   readonly hasClusterQuorum: boolean
   /** Undefined if the site has no log. */
   readonly hasSiteQuorum: boolean | undefined
+  /** Set by a caller that judges the third vote separately. */
+  assumesVote = false
 
   constructor(
     readonly site: string,
@@ -46,6 +48,15 @@ export class Scenario {
     this.hasSiteQuorum = configuration && this.#hasQuorum(configuration, arbiterInUse(site, facts))
   }
 
+  get losesWitness(): boolean {
+    const arbiter = arbiterInUse(this.site, this.facts)
+    return arbiter.kind === 'witness' && this.#diesWith(arbiter.host)
+  }
+
+  #diesWith(host: string): boolean {
+    return this.facts.nodes.some((node) => nameOf(node) === this.failure.node && hasAddress(node, host))
+  }
+
   #hasQuorum(configuration: Configuration, arbiter: ArbiterChoice | undefined): boolean {
     const names = this.reachable.map(nameOf)
     if (hasMajority(configuration, (id) => names.includes(id))) return true
@@ -54,10 +65,9 @@ export class Scenario {
 
   #reaches(arbiter: ArbiterChoice): boolean {
     if (arbiter.kind !== 'witness') return arbiter.kind === 'router' || this.hasClusterQuorum
-    const diesToo = this.facts.nodes.some(
-      (node) => nameOf(node) === this.failure.node && hasAddress(node, arbiter.host),
+    return (
+      !this.#diesWith(arbiter.host) && (!this.isCut || this.survivors.some((node) => isOnNetworkOf(node, arbiter.host)))
     )
-    return !diesToo && (!this.isCut || this.survivors.some((node) => isOnNetworkOf(node, arbiter.host)))
   }
 
   /** The site log's voters at the moment of the death. */

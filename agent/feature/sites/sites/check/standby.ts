@@ -26,7 +26,7 @@ export function standbyGaps(site: string, facts: ClusterFacts): StandbyGap[] | u
   if (servers.length < 2 || !facts.namespaces.keys().some(isBound)) return undefined
   // The vote is judged separately, so that a missing vote hides no other gap.
   const scenarios = servers.map((server) =>
-    Object.assign(deathOf(server, site, facts), { hasSiteQuorum: true, hasClusterQuorum: true }),
+    Object.assign(deathOf(server, site, facts), { hasSiteQuorum: true, hasClusterQuorum: true, assumesVote: true }),
   )
   const results = resultsOf(site, scenarios, facts).filter(({ workload }) => isBound(workload.namespace))
   // During a drain, a volume's pod may be on no server.

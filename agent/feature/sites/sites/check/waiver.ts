@@ -4,13 +4,13 @@ import { quorumObstacle } from './authority.ts'
 import { type Outcome, stops } from './prediction.ts'
 import { Scenario } from './scenario.ts'
 
-/** The standby reports its present waiver. During a cut, it gives one if its own death would end the quorum. */
-export function isWaived(volume: ReportedVolume, { site, failure, facts, isCut }: Scenario): boolean {
+/** The standby waives its failover if its own death would end the quorum. It cannot know that the witness runs on its own host. */
+export function isWaived(volume: ReportedVolume, { site, failure, facts, assumesVote }: Scenario): boolean {
   const { mirror } = volume.status
-  if (mirror?.state !== 'current' || !failure.node) return false
-  if (!isCut) return hasWaivedFailover(volume, volume.reports)
+  if (mirror?.state !== 'current' || !failure.node || assumesVote) return false
+  if (hasWaivedFailover(volume, volume.reports)) return true
   const withoutStandby = new Scenario(site, { ...failure, node: mirror.peer }, facts)
-  return quorumObstacle(volume.spec.claim.namespace, withoutStandby, '') !== undefined
+  return !withoutStandby.losesWitness && quorumObstacle(volume.spec.claim.namespace, withoutStandby, '') !== undefined
 }
 
 /** For the death of the volumes' primary. */

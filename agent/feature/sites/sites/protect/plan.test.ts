@@ -103,6 +103,8 @@ test.each<[string, Partial<ClusterFacts>, string]>([
 test('the cost of each failure for a protected volume', () => {
   expect(outcomes(plan().after)).toBe('- 20/0 23/0 20/0 no-third-vote')
   expect(outcomes(plan(witness('192.168.2.9')).after)).toBe('- 20/0 23/0 20/0 23/0')
+  expect(outcomes(plan({ nodes: [a, b], voters: ['a'] }).after)).toBe('- 20/0 no-third-vote 20/0 no-third-vote')
+  expect(outcomes(plan(witness('192.168.2.97')).after)).toBe('- no-third-vote 23/0 no-third-vote 23/0')
 })
 
 test('without a mirror, a protected volume is not called protected, but its server may still reboot', () => {
@@ -120,7 +122,7 @@ test('the check judges the present replicas, voters and binding', () => {
   expect(check({ ...after, siteLogs: new Map() }).cut).toMatchObject([{ code: 'no-site-log' }])
   after.storage.get('app/data')!.volume!.reports[0]!.lagSeconds = 900
   expect(check(after).nodeFailure[0]?.text).toContain('may lack 900 s of writes, and maxLoss is 300 s')
-  expect(outcomes({ ...plan().after, namespaces: before.namespaces })).toBe('- 20/0 20/0 not-bound not-bound')
+  expect(outcomes({ ...plan().after, namespaces: before.namespaces })).toBe('- 20/0 20/0 20/0 not-bound')
 })
 
 test('a stale copy delays or stops the other applications of its namespace', () => {

@@ -8,12 +8,7 @@ import { claimNamesOf } from '../../../../control/object/pod-pvcs.ts'
 import { classOf, isOnNode, provisionedByAnnotation, requestedSize } from '../../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { localPathProvisioner } from '../../../../worker/volume/local-path/provisioner.ts'
-import {
-  forecastFailover,
-  hasWaivedFailover,
-  ProtectionPlanner,
-  type ReportedVolume,
-} from '../../../data/volumes/index.ts'
+import { forecastFailover, ProtectionPlanner, type ReportedVolume } from '../../../data/volumes/index.ts'
 import { type ClusterFacts, nodeNamed, type Storage } from '../check/facts.ts'
 import { isReady } from '../check/readiness.ts'
 import { serversOf } from '../check/scenario.ts'
@@ -159,7 +154,6 @@ function isSettled(volume: ReportedVolume, facts: ClusterFacts): boolean {
   const primary = nodeNamed(facts, volume.status.primary)
   const others = facts.nodes.filter((node) => node !== primary)
   if (!siteOwnerOf(volume)) return false
-  if (hasWaivedFailover(volume, volume.reports)) return true
   const forecast = forecastFailover([volume], primary, others, facts.nowMs)
   return 'to' in forecast || (forecast.hold === 'no-mirror' && volume.reports.some(({ newest }) => newest))
 }

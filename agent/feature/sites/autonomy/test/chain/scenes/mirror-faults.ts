@@ -28,7 +28,6 @@ async function loseQuorum(shop: Shop): Promise<void> {
 async function waive(shop: Shop, isBound: boolean): Promise<void> {
   await (isBound ? shop.setLine(false) : loseQuorum(shop))
   await expectWithin(shop, 30, 'the standby waives its failover', () => shop.primary.mirror.hasPermit)
-  await shop.wait(2)
 }
 
 async function outdate({ shop, primary, standby }: Cast): Promise<void> {
