@@ -11,6 +11,7 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/network/publish/annotations.ts': [1, 'the annotation skein.local/publish-status'],
   'api/server/pod/pod-streams.ts': [1, 'a tunnel is reset with a text only'],
   'mesh/mirror/header.ts': [1, 'the header of a metadata file'],
+  'mesh/mirror/snapshots/catalog.ts': [1, 'the catalog of a snapshot store'],
   'mesh/tunnel/refusal.ts': [1, 'a tunnel is refused with a text only'],
 
   // Texts of other programs that come without a code.

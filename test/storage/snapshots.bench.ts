@@ -85,8 +85,13 @@ async function measure(executable: string, content: string): Promise<Record<stri
     figures['first copy, s'] = await seconds(() =>
       until('s2 has a copy', async () => (await newest()) !== undefined, limitMs),
     )
-    const sentBytes = async (): Promise<number> =>
-      JSON.parse(await s2.host.output(['ip', '-json', '-stats', 'link', 'show', 'eth0']))[0].stats64.rx.bytes
+    // The uplink has received the first copy.
+    const sentBytes = async (): Promise<number> => {
+      const links: { stats64: { rx: { bytes: number } } }[] = JSON.parse(
+        await s2.host.output(['ip', '-json', '-stats', 'link']),
+      )
+      return Math.max(...links.map(({ stats64 }) => stats64.rx.bytes))
+    }
     const [version, before] = [await newest(), await sentBytes()]
     await python(
       `file = open(f'{sys.argv[1]}/' + ('large' if os.path.exists(f'{sys.argv[1]}/large') else '0/0'), 'r+b'); file.write(os.urandom(1000)); file.close()`,
