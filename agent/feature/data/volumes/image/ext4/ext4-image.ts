@@ -1,5 +1,5 @@
 import { chmod, mkdir, open, statfs } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { imageBytesFor } from '../../../../../../api/object/volume-kind.ts'
 import { unlessAborted } from '../../../../../../mesh/concurrency/unless-aborted.ts'
 import { attachDevice, detachDevice } from '../../../../../../mesh/mirror/service/device.ts'
@@ -178,7 +178,9 @@ export class Ext4Image extends ImageFile implements Image {
 
   async snapshot(name: string, sameAs?: string): Promise<void> {
     if (sameAs) return this.#blocks.request('takeSnapshot', { name: checkedName(name), sameAs })
-    if (!(await this.snapshotNames()).includes(checkedName(name))) await this.#freeze(name)
+    const exists = async (): Promise<boolean> => (await this.snapshotNames()).includes(checkedName(name))
+    if (!(await exists())) await this.#freeze(name)
+    if (!(await exists())) throw new Error(`the image of ${this.record.volume} was closed during a snapshot`)
   }
 
   async deleteSnapshot(name: string): Promise<void> {
@@ -291,10 +293,8 @@ export class Ext4Image extends ImageFile implements Image {
   /** Empties the journal, and takes the named snapshot at that moment. */
   #freeze(name?: string): Promise<void> {
     return this.mutex.run('mount', async () => {
-      // The host's filesystem would be frozen.
-      if (!this.hasMount) throw new Error(`the image of ${this.record.volume} is not mounted`)
       if (name) await this.#blocks.request('prepareSnapshot', { name })
-      await runWhileFrozen(this.top, name ? ['touch', deviceFileIn(this.directory)] : ['true'])
+      await runWhileFrozen(resolve(this.top), name ? ['touch', '-c', resolve(deviceFileIn(this.directory))] : ['true'])
     })
   }
 

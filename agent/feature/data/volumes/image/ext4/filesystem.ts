@@ -50,11 +50,16 @@ export function parseSuperblock(block: Buffer): Superblock | undefined {
 /** Takes the journal's first block. Otherwise the journal may have changes that no other block shows yet. */
 export const isJournalEmpty = (block: Buffer): boolean => block.readUInt32BE(0x1c) === 0
 
-/** A shell of its own thaws the filesystem, whatever happens to the agent. The sync keeps the freeze short. */
+/**
+ * A shell of its own thaws the filesystem, whatever happens to the agent. It works in the mounted directory, because a path would lead to
+ * the host's filesystem after an unmount. The sync keeps the freeze short.
+ */
 const freezeScript = `trap '' HUP INT PIPE TERM
-sync -f "$0" && fsfreeze --freeze "$0" || exit
+cd "$0" || exit
+[ "$(stat -c %d .)" != "$(stat -c %d "$(dirname "$0")")" ] || { echo 'it is not mounted' >&2; exit 1; }
+sync -f . && fsfreeze --freeze . || exit
 "$@"; status=$?
-fsfreeze --unfreeze "$0" && exit $status`
+fsfreeze --unfreeze . && exit $status`
 
 /** Runs a command while the filesystem is complete on its device, with an empty journal. */
 export async function runWhileFrozen(mountPoint: string, command: string[]): Promise<void> {

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { flushFilesystem, runDiskProgram } from '../../../../../../mesh/program/program.ts'
 import { failureOf } from '../../../../../../test/lab/failure.ts'
 import { until } from '../../../../../../test/lab/until.ts'
+import { runWhileFrozen } from '../ext4/filesystem.ts'
 import type { Image, StreamId } from '../image.ts'
 import { loopsBelow } from '../loop.ts'
 import { killMirrorProcess, type RealImages, realImages } from '../test/real-images.ts'
@@ -82,6 +83,13 @@ test.each(['ext4', undefined] as const)(
   },
   60_000,
 )
+
+test('a snapshot of an unmounted image freezes nothing else', async () => {
+  // Inside another volume, which is safe to freeze.
+  const outer = await images.mounted('a')
+  await outer.createData()
+  expect(await messageOf(runWhileFrozen(outer.dataPath, ['true']))).toContain('it is not mounted')
+}, 60_000)
 
 test('no snapshot of a btrfs volume leaves out a subvolume', async () => {
   const image = await images.mounted('a', { filesystem: undefined })
