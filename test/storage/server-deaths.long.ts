@@ -17,7 +17,7 @@ const kinds = ['folder', 'ordinary', 'protected'] as const
 type Kind = (typeof kinds)[number]
 
 /** Longer than a failover takes. */
-const watchMs = 45_000
+const watchMs = 30_000
 /** The standby has waived its failover after 30 s, and the site log's votes have moved after 70 s. */
 const [shortCutMs, longCutMs] = [35_000, 80_000]
 
