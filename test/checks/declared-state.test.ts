@@ -63,7 +63,7 @@ test('a CRD changes only together with its revision, because upgraded clusters w
     'SiteDeployment 2 0b5018d3',
     'SiteStack 2 43940828',
     'Upgrade 2 d5b84bbd',
-    'Volume 9 a089a769',
+    'Volume 10 9d93b37b',
     'VolumeSnapshot 1 6d5cf0b0',
   ])
 })

@@ -75,7 +75,6 @@ const exceptions: Record<string, [count: number, why: string]> = {
   'agent/feature/operations/dashboard/model/kubeconfig.ts': [1, 'PEM'],
   'agent/feature/operations/dashboard/server/dashboard-server.ts': [1, 'an HTTP header'],
   'agent/feature/network/ingress/haproxy/backends.ts': [1, "HAProxy's configuration syntax"],
-  'agent/feature/data/volumes/image/image-file.ts': [1, '/proc/mounts'],
   'agent/network/services/table.ts': [1, 'keys of the form KIND NAME'],
   'agent/worker/runtime/host-capabilities.ts': [1, '/proc/mounts'],
   'agent/worker/stats/usage.ts': [1, '/proc/stat'],

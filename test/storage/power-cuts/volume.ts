@@ -139,7 +139,8 @@ export class Volume<Host extends Server = Server> {
     this.#snapshot = { name, sum: await primary.output(`cksum <${primary.files.device}`) }
     if (!last) return
     await primary.request('showSnapshot', { name: last.name, device })
-    if ((await primary.output(`cksum <${device}`)) !== last.sum) throw new Error(`the snapshot ${last.name} has changed`)
+    if ((await primary.output(`cksum <${device}`)) !== last.sum)
+      throw new Error(`the snapshot ${last.name} has changed`)
     await primary.request('hideSnapshot', { device })
     await primary.request('deleteSnapshot', { name: last.name })
   }

@@ -120,7 +120,7 @@ const status = object(
   },
 )
 
-export const revision = 9
+export const revision = 10
 
 export const volumeCrd: CustomResourceDefinition = {
   metadata: { name: crdNameOf(replicatedVolumes) },

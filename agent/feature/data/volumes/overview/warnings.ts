@@ -171,7 +171,7 @@ export const volumePrimaryDead = defineWarning(
     const remedies = {
       due: `wait a minute for the failover, or start ${node}`,
       overdue: `see what delays the failover with skein why pvc/${name} -n ${namespace}. Start ${node}, or accept a loss with ${promote}`,
-      lossless: `start ${node}, or run ${promote}, which loses nothing unless it asks for --force. An automatic failover waits for a pod that needs the PVC and can run beside its mirror`,
+      lossless: `start ${node}, or run ${promote}, which loses no write without --force. An automatic failover waits for a pod that needs the PVC and can run beside its mirror`,
       'no-mirror': `start ${node}, which loses nothing, or accept a loss with ${promote}`,
       outdated: `start ${node}, which loses nothing, or accept a loss with ${promote} --force`,
       waived: `start ${node}, or make sure that it is off and run ${promote} --force, which loses what it wrote after the two lost contact`,
