@@ -197,9 +197,9 @@ export abstract class HeldState implements HeldVolume {
     if (this.parts.users.isUsed(this.name)) throw new Error('a pod on this node still uses the volume; delete the pod')
     this.startHooks()
     const { layer } = this
-    await this.stopHooks()
-    // The peer is purged at the same time. That would freeze the unmount for ever, since nothing fences any more.
+    // The peer is purged at the same time. That would freeze the hooks and the unmount for ever, since nothing fences any more.
     if (this.record && this.image.isMounted && this.stored.status.purged) await layer?.abort()
+    await this.stopHooks()
     if (this.record) await this.unmount()
     await layer?.down()
     await this.parts.images[how](this.name)
