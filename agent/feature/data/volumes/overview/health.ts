@@ -27,6 +27,9 @@ import * as warn from './warnings.ts'
 export type NodeLookup = (name: string) => Node | undefined
 
 export const pvcOf = ({ spec: { claim } }: ReplicatedVolume): string => `${claim.namespace}/${claim.name}`
+/** Both volumes of a conversion name the PVC, but only the one in use has its UID. */
+export const servesPvc = (volume: ReplicatedVolume, pvc: string): boolean =>
+  pvcOf(volume) === pvc && volume.spec.claim.uid !== ''
 export const staleAfterSeconds = ({ spec }: ReplicatedVolume): number => Math.max(300, 3 * spec.policy.everySeconds)
 
 /** A fence covers only bound volumes. It counts even if something answers ARP for the node. */

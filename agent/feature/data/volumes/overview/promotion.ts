@@ -20,7 +20,7 @@ import { confirmPrimary } from '../decision/promote.ts'
 import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
 import { planFolderPromotion } from './folder-promotion.ts'
-import { pvcOf } from './health.ts'
+import { pvcOf, servesPvc } from './health.ts'
 import { ignoreMissing, locally, type Sources } from './sources.ts'
 import { describe, nameOf } from './survey.ts'
 
@@ -145,7 +145,7 @@ async function promoteAlone(
 function findVolume({ holders }: Sources, name: string): ReplicatedVolume | undefined {
   const found = holders
     .volumes()
-    .filter((one) => nameOf(one) === name || (pvcOf(one) === name && !one.status.trashedAt))
+    .filter((one) => nameOf(one) === name || (servesPvc(one, name) && !one.status.trashedAt))
   if (found.length > 1)
     throw new AdminRefusal(`${name} matches several volumes: specify one of ${found.map(nameOf).join(', ')}`)
   return found[0]

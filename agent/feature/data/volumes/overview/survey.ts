@@ -12,7 +12,7 @@ import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import type { HolderReport } from '../holder/report.ts'
 import { summarizeTrashedFolder, type VolumeListing } from '../listing.ts'
 import { type DeletedSummary, pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
-import { pvcOf } from './health.ts'
+import { servesPvc } from './health.ts'
 import { holderNodes, locally, type Sources } from './sources.ts'
 import { summarizeFolder, summarizeReplicated, summarizeStored, summarizeTrashedVolume } from './summarize.ts'
 
@@ -35,7 +35,7 @@ export async function describe(sources: Sources, name: string): Promise<VolumeSu
   const live = sources.holders.volumes().filter(({ status }) => !status.trashedAt)
   const found = new Set([
     ...everyStored.filter((one) => one.name === name || (one.pvc && pvcText(one) === name)).map((one) => one.name),
-    ...live.filter((one) => nameOf(one) === name || pvcOf(one) === name).map(nameOf),
+    ...live.filter((one) => nameOf(one) === name || servesPvc(one, name)).map(nameOf),
   ])
   if (found.size === 0)
     throw new AdminRefusal(
