@@ -72,6 +72,8 @@ export class Primary {
   #isAlone: boolean
   #outdatedCount: number
   #isDiskFull = false
+  /** The last connection ended because the standby's disk was full. */
+  #isStandbyFull = false
   #isClosed = false
   #runningChanges = 0
   /** The end of the stream of completed changes. It grows by each change's bytes. */
@@ -393,10 +395,11 @@ export class Primary {
     connection.send({ type: 'begin', isAhead: this.#isAlone })
     session.durablePosition = this.#position
     this.#enter(session, 'resyncing')
-    await resync(this.#source, connection, this.#limits, (percent) => {
+    const onProgress = (percent: number): void => {
       if (percent !== session.resyncPercent) this.#changed.notify()
       session.resyncPercent = percent
-    })
+    }
+    await resync(this.#source, connection, this.#limits, onProgress, this.#isStandbyFull)
 
     this.#enter(session, 'finishing')
     await connection.request({ type: 'finish' }, 'finished')
@@ -431,6 +434,7 @@ export class Primary {
   }
 
   #disconnect(session: Session | undefined, reason: MirrorError): void {
+    if (session && session === this.#session) this.#isStandbyFull = isDiskFull(reason)
     if (session === this.#session) this.#session = undefined
     session?.connection.close(reason)
     this.#changed.notify()

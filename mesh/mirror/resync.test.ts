@@ -20,6 +20,19 @@ describe('a resync', () => {
     ])
   })
 
+  test("discards first if the standby's disk was full", () => {
+    const pair = Pair.inSync()
+    pair.write(24, 1, 1, 1, 1, 1, 1)
+    pair.outdate(2)
+    pair.run(pair.primary.discard(24, 6))
+    pair.write(0, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2)
+    pair.b.disk.image.isFull = true
+    pair.connect()
+    expect(pair.b.disk.image.cache[24]).toBe(1)
+    pair.connect()
+    expect(pair.b.disk.image.cache[24]).toBe(0)
+  })
+
   test('compares only marked regions, and sends only the blocks that differ', () => {
     const pair = Pair.inSync()
     pair.write(10, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1)

@@ -16,11 +16,14 @@ export async function resync(
   connection: Connection,
   { chunkBytes, aheadChunks }: Limits,
   onProgress: (percent: number) => void,
+  isStandbyFull = false,
 ): Promise<void> {
   const { geometry } = source.replica
   const { marked } = source.intents
   const regions = regionsOf(geometry, { offset: 0, length: geometry.sizeBytes }).filter((region) => marked.has(region))
   const pins = source.intents.pin(regions)
+  if (isStandbyFull)
+    for (const region of regions) await discardIfEmpty(source, connection, rangeOfRegion(geometry, region))
   const endOf = ({ offset, length }: Range): number => offset + length
   const asked: { chunk: Range; hashes: Promise<MessageOf<'hashes'>> }[] = []
   /** Everything before this offset has been asked for, or needs no comparison. */
@@ -45,6 +48,16 @@ export async function resync(
     onProgress(percent)
     next = Math.max(next, await repair(source, oldest.chunk, await oldest.hashes))
   }
+}
+
+/** A full standby refuses the first write into a hole, and would otherwise never get to the space that deleted files have left. */
+async function discardIfEmpty(source: Source, connection: Connection, range: Range): Promise<void> {
+  await source.untilRoom()
+  await source.turn.run(async () => {
+    connection.assertOpen()
+    if ((await source.replica.nextData(range)) >= range.offset + range.length)
+      source.forward({ type: 'discard', ...range })
+  })
 }
 
 /** Does not read a hole. Only a hole lies between the range and `nextData`. */

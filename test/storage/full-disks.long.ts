@@ -1,6 +1,6 @@
 /** Two servers with default settings and small disks, which a database's sparse volume outgrows. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
-import { rmSync, statfsSync } from 'node:fs'
+import { existsSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { output } from '../lab/command.ts'
 import { claim, claimed, scriptPod } from '../lab/script-pod.ts'
@@ -112,5 +112,26 @@ test('a pod that waits for space can be deleted, and its successor finds every r
   await create(first, set)
   const [, postgres, sqlite] = await logged(first, 'db-0', /found ([1-9]\d*) (\d+)/)
   expect(Math.min(Number(postgres), Number(sqlite))).toBeGreaterThanOrEqual(committed)
+  await untilCurrent('db')
+})
+
+test('a volume that has filled both disks itself is freed as health says', async () => {
+  const primary = await primaryOf('db')
+  for (const server of cluster.servers) await leaveFree(server, 0.15)
+  await inDatabase(
+    'for n in $(seq 20); do dd if=/dev/urandom of=/data/dump$n bs=1M count=20 conv=fsync; done >/dev/null 2>&1 &',
+  )
+  await eventually('writes wait', () => warns(primary, 'volume-writes-wait'))
+  const [, folder] = /delete them as root in ([^"]+)/.exec(JSON.stringify(await primary.status()))!
+  await first.kubectl(['scale', 'statefulset/db', '--replicas=0'])
+  await first.kubectl(['delete', 'pod/db-0', '--grace-period=2', '--timeout=120s'], { timeoutMs: 150_000 })
+  await eventually(
+    'the volume is mounted again',
+    async () => !(await warns(primary, 'volume-writes-wait')) && existsSync(folder!),
+  )
+  await output(['sh', '-c', 'rm "$0"/dump*', folder!])
+  const hasRoom = ({ dataDirectory }: Server): boolean =>
+    statfsSync(dataDirectory).bavail > 0.1 * statfsSync(dataDirectory).blocks
+  await eventually('both disks have room', async () => cluster.servers.every(hasRoom))
   await untilCurrent('db')
 })

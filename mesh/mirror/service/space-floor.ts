@@ -9,12 +9,15 @@ const allowanceMs = 1000
 
 /**
  * Keeps a sparse file from taking the last of its disk. The agent needs that space for its log: without the agent, nobody could
- * fence a full standby, report the problem or purge a volume.
+ * fence a full standby, report the problem or purge a volume. A file that is opened on a full disk may use half of that space, so that
+ * its filesystem can be mounted, and a person can delete files in it.
  */
 export class SpaceFloor {
   readonly #fd: number
   #allowedBytes = 0
   #measuredMs = 0
+  /** At some time since the file was opened, the disk had clearly more room than the floor. */
+  #hasHadRoom = false
 
   constructor(fd: number) {
     this.#fd = fd
@@ -25,7 +28,9 @@ export class SpaceFloor {
     this.#allowedBytes -= length
     if (this.#allowedBytes >= 0 && performance.now() - this.#measuredMs < allowanceMs) return
     const { bavail, blocks, bsize } = statfsSync(`/proc/self/fd/${this.#fd}`)
-    const roomBytes = bavail * bsize - Math.min(blocks * bsize * floorShare, maxFloorBytes) - length
+    const floorBytes = Math.min(blocks * bsize * floorShare, maxFloorBytes)
+    this.#hasHadRoom ||= bavail * bsize > 1.25 * floorBytes
+    const roomBytes = bavail * bsize - (this.#hasHadRoom ? floorBytes : floorBytes / 2) - length
     this.#allowedBytes = roomBytes * allowanceShare
     this.#measuredMs = performance.now()
     if (roomBytes >= 0 || Number(libc.lseek(this.#fd, offset, seekHole)) >= offset + length) return

@@ -201,7 +201,9 @@ export class End implements Link {
     this.#inFlight.push(item)
     this.server.scheduler.add(this, () => {
       const next = this.#inFlight.shift()
-      if (next === 'end') this.other.receiver?.close(new MirrorError('disconnected', 'the connection broke'))
+      // The only reason on which the other side acts.
+      const code = this.closeCode === 'disk-full' ? this.closeCode : 'disconnected'
+      if (next === 'end') this.other.receiver?.close(new MirrorError(code, 'the connection broke'))
       else if (next) this.other.receiver?.receive(next)
     })
   }

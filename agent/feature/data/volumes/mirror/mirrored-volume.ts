@@ -133,7 +133,7 @@ export class MirroredVolume implements VolumeHooks {
     if (!header || !state.mirror || !held.image.record.isLayered) return kept
     const pairingError = this.#pairing.error
     const diskError = status?.isDiskFull ? 'its disk is full; free some space there' : status?.stopReason?.message
-    const error = (diskError && `the mirror on node ${node.name} waits: ${diskError}`) ?? this.#error ?? pairingError
+    const error = (diskError && `the image on node ${node.name} waits: ${diskError}`) ?? this.#error ?? pairingError
     const mirror = {
       state: this.#standby.isDiverged ? 'split-brain' : header.isConsistent ? reportedState(status) : 'resyncing',
       resyncPercent: status?.resyncPercent,

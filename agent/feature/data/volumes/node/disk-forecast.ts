@@ -58,7 +58,7 @@ export class DiskForecast {
     if (!facts) return []
     const waiting = this.allHeld().filter(waitsForSpace)
     const trashed = facts.images.find(({ isTrashed }) => isTrashed)?.volume
-    if (waiting.length > 0) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts), trashed)]
+    if (waiting[0]) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts), waiting[0].image.dataPath, trashed)]
     return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts), trashed)] : []
   }
 

@@ -33,7 +33,7 @@ export const volumesOutgrowDisk = defineWarning(
     code: 'volumes-outgrow-disk',
     severity: 'warning',
     scope: 'node',
-    causedBy: ['disk-full'],
+    causedBy: [],
     summary:
       "The PVCs' sizes exceed the disk, and less than 20% of it is free, or less than twice the volumes' growth of the last day.",
     remedy: 'Delete files in the largest volumes, purge deleted volumes, free other space, or enlarge the disk.',
@@ -49,12 +49,12 @@ export const volumeWritesWait = defineWarning(
     code: 'volume-writes-wait',
     severity: 'critical',
     scope: 'node',
-    causedBy: ['disk-full'],
+    causedBy: [],
     summary: "Writes to volumes wait, because the node's disk is full. No write is lost.",
     remedy: 'Purge deleted volumes, free other space, or enlarge the disk. The writes then continue automatically.',
   },
-  (pvcs: readonly string[], usage: string, trashed?: string) => ({
+  (pvcs: readonly string[], usage: string, folder: string, trashed?: string) => ({
     text: `writes to ${pvcs.slice(0, 3).join(', ')}${pvcs.length > 3 ? ' and more PVCs' : ''} wait for disk space: ${usage}`,
-    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}free other space, or enlarge the disk; no write is lost`,
+    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete VolumeSnapshots, free other space, or enlarge the disk; no write is lost. To delete files of ${pvcs[0]}, stop its pods, and then delete them as root in ${folder}`,
   }),
 )

@@ -131,7 +131,7 @@ test.each<[string, Partial<VolumeState>, RegExp]>([
 
 test('a dead primary with a current mirror is not said to cost a loss', () => {
   const volume = withOwner(protectedWith({ mirror, primary: 'dead' }), { site: 'shop', generation: 1, version: 1 })
-  expect(volumeWarnings(volume, [], nodeOf)[0]?.remedy).toContain('promote shop/data, which loses nothing')
+  expect(volumeWarnings(volume, [], nodeOf)[0]?.remedy).toContain('promote shop/data, which loses no write')
   const waived: HolderReport = { ...primary, node: mirror.peer, mirror: { state: 'disconnected', hasWaived: true } }
   expect(volumeWarnings(volume, [waived], nodeOf)[0]?.remedy).toContain('--force, which loses what it wrote after')
 })
