@@ -2,7 +2,7 @@
 import { expect, test } from 'bun:test'
 import { Simulation } from './simulation.ts'
 
-const seeds = Number(process.env.SKEIN_SEEDS ?? 135)
+const seeds = Number(process.env.SKEIN_SEEDS ?? 160)
 const first = Number(process.env.SKEIN_SEED ?? 1)
 
 test('no fault loses a flushed write, and the mirror recovers when the faults end', () => {
