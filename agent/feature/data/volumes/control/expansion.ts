@@ -6,6 +6,7 @@ import {
 } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { quantityValue } from '../../../../../api/schema/quantity.ts'
+import { maxImageBytes } from '../../../../../mesh/mirror/geometry.ts'
 import type { Writer } from '../../../../control/controller-runtime/writer.ts'
 import { putCondition } from '../../../../control/object/condition.ts'
 import { isEquivalent } from '../../../../control/object/equal.ts'
@@ -19,7 +20,15 @@ export async function expand(view: VolumeView, volume: ReplicatedVolume, writer:
   if (!persistent || claim?.status?.phase !== 'Bound') return
   const { spec, status } = volume
   const sizeBytes = quantityValue(requestedSize(claim))
-  if (sizeBytes > spec.sizeBytes) {
+  // The Volume keeps its size after a refusal, so that the request can still be lowered.
+  if (sizeBytes > spec.sizeBytes && sizeBytes >= maxImageBytes)
+    writer.event(
+      claim,
+      'Warning',
+      'VolumeResizeFailed',
+      `A volume must be smaller than ${sizeText(maxImageBytes)}: request less`,
+    )
+  else if (sizeBytes > spec.sizeBytes) {
     const nodes = view.nodes()
     const moreBytes = spec.filesystem ? 0 : roomBytesFor({ sizeBytes }) - roomBytesFor(spec)
     const short = holdersOf(status).filter((name) => (nodes.get(name)?.freeBytes ?? moreBytes) < moreBytes)
@@ -28,7 +37,6 @@ export async function expand(view: VolumeView, volume: ReplicatedVolume, writer:
       writer.event(claim, 'Normal', 'Resizing', `Growing the volume to ${requestedSize(claim)}`)
       return
     }
-    // The Volume keeps its size, so that the request can still be lowered.
     const message = `The volume needs ${sizeText(moreBytes)} more on ${short.join(', ')}: free disk space there, or request less`
     writer.event(claim, 'Warning', 'VolumeResizeFailed', message)
   }

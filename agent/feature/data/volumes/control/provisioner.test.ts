@@ -26,6 +26,9 @@ test('the first PVC installs the CRD, and gets a btrfs volume that can grow', as
     capacityBytes: gibibyte,
   })
 
+  await scene.patch(persistentvolumeclaims, 'data', { spec: { resources: { requests: { storage: '20Ti' } } } })
+  await scene.pass(3)
+  expect(await scene.events()).toContain('must be smaller than 16Ti')
   await scene.setRoom('node-1', 1)
   await scene.patch(persistentvolumeclaims, 'data', { spec: { resources: { requests: { storage: '3Gi' } } } })
   await scene.pass(3)

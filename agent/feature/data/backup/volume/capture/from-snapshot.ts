@@ -1,4 +1,4 @@
-import { closeSync } from 'node:fs'
+import { closeSync, existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { openTreeWithoutLinks } from '../../../../../worker/host/mount.ts'
 import type { ReplicatedData } from '../../../volumes/index.ts'
@@ -30,6 +30,7 @@ export async function captureSnapshot(
       signal: snapshot.signal,
       progress: (done, total) => progress('copying', done, total),
     })
+    if (isIncomplete && !existsSync(snapshot.path)) throw new Error('the volume was closed during its backup')
     const consistency = isIncomplete ? 'inconsistent' : 'consistent'
     if (isIncomplete) await restic.run(spool, ['tag', `--set=${consistency},${volume.tags}`, id])
     await spool.flush(() => {}, signal)

@@ -12,12 +12,19 @@ import { deviceFileIn } from '../image-file.ts'
 import { releaseImages } from '../loop.ts'
 import { DiskImageStore } from '../store/store.ts'
 
+/** btrfs-progs fail if any mounted loop device has lost its mirror process, which other tests kill. A holder would try again. */
+const withoutMounts = (program: string): string[] => [
+  ...['unshare', '--mount', 'sh', '-ec'],
+  'mount -t tmpfs none /proc; mkdir /proc/self; : >/proc/self/mounts; exec "$0" "$@"',
+  program,
+]
+
 /** Has the host's programs, because unpacking the payload takes seconds. Whole nodes run the bundled programs. */
 export const hostOf = (directory: string): ImageHost & { mirrorProcess: MirrorProcess } => ({
   programs: async () => ({
     btrfs: ['btrfs'],
-    mkfsBtrfs: ['mkfs.btrfs'],
-    btrfstune: ['btrfstune'],
+    mkfsBtrfs: withoutMounts('mkfs.btrfs'),
+    btrfstune: withoutMounts('btrfstune'),
     mke2fs: ['mke2fs'],
     resize2fs: ['resize2fs'],
     e2fsck: ['e2fsck'],
