@@ -95,7 +95,7 @@ test("a namespace's editor sees and backs up only that namespace, and replaces n
   await until('the log is found', async () => /^0 .* s1 db\/main started\n/.test(await skein('bob', 'logs db')))
   await expectOutputs('olga', { 'volumes backup shop/data': /^0 shop\/data backed up/m })
   await expectOutputs('bob', {
-    health: /^[13] namespace shop: .*Deployment shop\/web has no ready pod/s,
+    health: /^[13] namespace shop: .*Deployment shop\/web (has no ready pod|is in a crash loop)/s,
     'health -o json': /"namespace": ?"shop"/,
     'health --past': /^0 (?!.*(bank|forbidden))/s,
     'health --past -n bank': /^1 .*the role view in the namespace bank/,

@@ -3,7 +3,7 @@ import type { Subcommand } from '../../../../framework/command.ts'
 import { describeVolumeCall } from '../rpc.ts'
 import type { Place } from '../shared/place.ts'
 import { pvcText, type VolumeSummary } from '../shared/summary.ts'
-import { copyStateText, periodText, remainingText, usageText } from '../shared/text.ts'
+import { copyStateText, periodText, remainingText, snapshotsText, usageText } from '../shared/text.ts'
 import { paragraphs, timeText, titledTable } from './text.ts'
 
 export const describe: Subcommand<RunningNodeFlags> = {
@@ -29,7 +29,7 @@ export function descriptionText(volume: VolumeSummary): string {
     Class: storageClass && storageClass !== mode ? `${storageClass} (${mode})` : mode,
     'Not mirrored': volume.notMirrored,
     State: volume.state,
-    Used: usageText(volume),
+    Used: usageText(volume) + snapshotsText(volume.snapshotBytes),
     Primary: volume.primary,
     Shared: volume.shared && 'with all servers of the site',
     'Moving to': volume.movingTo,

@@ -17,6 +17,7 @@ export interface HolderReport {
   usedBytes?: number
   /** The usage at which the filesystem is full. */
   usableBytes?: number
+  snapshotBytes?: number
   /** Of a copy: its newest whole snapshot. Absent until the first has arrived. */
   newest?: PlaceVersion & { takenAtMs: number }
   /**

@@ -9,7 +9,7 @@ const patienceMs = 1000
 /** Builds a volume's report on demand. It answers in time even while the filesystem is frozen. */
 export class ReportCache {
   #ofPlugins: Partial<HolderReport> = {}
-  #usage: Pick<HolderReport, 'usedBytes' | 'usableBytes'> = {}
+  #usage: Pick<HolderReport, 'usedBytes' | 'usableBytes' | 'snapshotBytes'> = {}
   #fault: string | undefined
   #measuring: Promise<void> | undefined
   #expiresMs = 0
@@ -49,8 +49,9 @@ export class ReportCache {
 
   async #measure(): Promise<void> {
     const { held } = this
-    const usage = held.record && held.image.isMounted ? await held.image.usage() : undefined
-    this.#usage = { usedBytes: usage?.usedBytes, usableBytes: usage?.usableBytes }
+    const { spareBytes: _, ...usage } =
+      held.record && held.image.isMounted ? await held.image.usage() : { spareBytes: 0 }
+    this.#usage = usage
   }
 
   #build(): HolderReport[] {

@@ -10,12 +10,12 @@ export interface HolderReports {
   ask(node: string, volume?: string, verifies?: boolean): Promise<HolderReport[]>
 }
 
-/** How much data the node's image of a volume has. Empty if the node does not say. */
+/** How much data the node's image of a volume has, with its snapshots. Empty if the node does not say. */
 export async function contentOn(
   holders: HolderReports,
   node: string,
   volume: string,
 ): Promise<{ contentBytes?: number }> {
   const [report] = await holders.ask(node, volume).catch(() => [])
-  return report?.usedBytes === undefined ? {} : { contentBytes: report.usedBytes }
+  return report?.usedBytes === undefined ? {} : { contentBytes: report.usedBytes + (report.snapshotBytes ?? 0) }
 }

@@ -5,7 +5,7 @@ import { imageBytesFor } from '../../../../../api/object/volume-kind.ts'
 import { KeyedMutex } from '../../../../../mesh/concurrency/keyed-mutex.ts'
 import type { VolumeFiles } from '../../../../../mesh/mirror/service/control.ts'
 import { combinedBytes } from '../../../../../mesh/mirror/snapshots/areas.ts'
-import type { ImageHost, ImageRecord } from './image.ts'
+import type { DiskUsage, ImageHost, ImageRecord } from './image.ts'
 import { writeRecord } from './record.ts'
 
 export const imageFileIn = (directory: string): string => join(directory, 'image')
@@ -88,10 +88,11 @@ export abstract class ImageFile {
     await this.note({ sizeBytes })
   }
 
-  async diskUsage(): Promise<{ fileBytes: number; allocatedBytes: number }> {
+  async diskUsage(): Promise<DiskUsage> {
     const { image, store } = filesOf(this)
     const { size, blocks } = await stat(image)
-    return { fileBytes: size, allocatedBytes: (blocks + (store ? (await stat(store)).blocks : 0)) * 512 }
+    const snapshotBytes = store ? (await stat(store)).blocks * 512 : 0
+    return { fileBytes: size, allocatedBytes: blocks * 512 + snapshotBytes, snapshotBytes }
   }
 
   /** Creates the files, or grows them for a claim of this size. */

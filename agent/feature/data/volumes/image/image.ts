@@ -82,11 +82,20 @@ export interface StreamId {
   parent?: string
 }
 
+export interface DiskUsage {
+  fileBytes: number
+  /** The space that the image takes on the host, including `snapshotBytes`. */
+  allocatedBytes: number
+  snapshotBytes?: number
+}
+
 export interface ImageUsage {
   /** Of `data`, or of the whole image if there is no `data`. */
   usedBytes: number
   /** The usage at which `data` is full, if that is less than the claim's size. */
   usableBytes?: number
+  /** The space that snapshots take outside the claim's size. */
+  snapshotBytes?: number
   /** What is left for further snapshots. */
   spareBytes: number
 }
@@ -125,8 +134,7 @@ export interface Image {
   close(): Promise<void>
   /** Allocates the whole file of a shelved image again, or rejects. `mount` does this too. */
   reserve(): Promise<void>
-  /** The file's length, and the space that the image and its snapshots take on the host. */
-  diskUsage(): Promise<{ fileBytes: number; allocatedBytes: number }>
+  diskUsage(): Promise<DiskUsage>
   /** Grows the file for a claim of this size. Never shrinks. */
   allocate(sizeBytes: number): Promise<void>
   /** Grows the filesystem to this size, which is allocated. Returns false if that has to wait. */

@@ -3,15 +3,14 @@ import { statfs } from 'node:fs/promises'
 import type { Warning } from '../../../../framework/warning.ts'
 import type { HeldState } from '../holder/held-state.ts'
 import { waitsForSpace } from '../holder/held-writes.ts'
-import { bytesText } from '../shared/text.ts'
+import type { DiskUsage } from '../image/image.ts'
+import { bytesText, snapshotsText } from '../shared/text.ts'
 import { volumesOutgrowDisk, volumeWritesWait } from './warnings.ts'
 
-export interface ImageSpace {
+export interface ImageSpace extends DiskUsage {
   volume: string
   pvc: string
   isTrashed: boolean
-  fileBytes: number
-  allocatedBytes: number
 }
 
 export interface DiskFacts {
@@ -37,7 +36,10 @@ export function isAtRisk({ freeBytes, totalBytes, grownBytes, images }: DiskFact
 
 function usageText({ freeBytes, images }: DiskFacts): string {
   const largest = images.slice(0, 3)
-  const names = largest.map((one) => `${one.pvc} (${bytesText(one.allocatedBytes)}${one.isTrashed ? ', deleted' : ''})`)
+  const names = largest.map(
+    (one) =>
+      `${one.pvc} (${bytesText(one.allocatedBytes - (one.snapshotBytes ?? 0))}${snapshotsText(one.snapshotBytes)}${one.isTrashed ? ', deleted' : ''})`,
+  )
   const trashed = images.filter(({ isTrashed }) => isTrashed)
   return `${bytesText(freeBytes)} are free, the largest volumes are ${names.join(', ')}, and the trash holds ${bytesText(sumOf(trashed, 'allocatedBytes'))}`
 }

@@ -40,7 +40,7 @@ export const volumesOutgrowDisk = defineWarning(
   },
   (usage: string, trashed?: string) => ({
     text: `the volumes of this node can fill its disk: ${usage}`,
-    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete files in the largest volumes, free other space, or enlarge the disk`,
+    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete files or VolumeSnapshots of the largest volumes, free other space, or enlarge the disk`,
   }),
 )
 

@@ -121,6 +121,7 @@ export function summarizeReplicated(
     sizeBytes: status.capacityBytes ?? spec.sizeBytes,
     usedBytes: primary?.usedBytes,
     usableBytes: primary?.usableBytes,
+    snapshotBytes: primary?.snapshotBytes,
     copies: [
       ...mirrorOf(volume, primary),
       ...status.copies.map((node) => copyOn(node, 'copy')),

@@ -46,6 +46,8 @@ export interface VolumeSummary extends Claimed {
   usedBytes?: number
   /** The usage at which the filesystem is full. */
   usableBytes?: number
+  /** The disk space that its snapshots take on the primary, outside its size. */
+  snapshotBytes?: number
   copies: CopySummary[]
   diverged: { node: string; snapshot: string; keptAt: string }[]
   lastBackup?: string

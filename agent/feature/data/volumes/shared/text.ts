@@ -20,6 +20,9 @@ export function usageText({ usedBytes, sizeBytes }: VolumeSummary): string {
   return `${usedBytes === undefined ? '-' : bytesText(usedBytes)}/${bytesText(sizeBytes)}`
 }
 
+/** Empty unless the snapshots take noticeable space. */
+export const snapshotsText = (bytes = 0): string => (bytes < 2 ** 20 ? '' : `, and ${bytesText(bytes)} in snapshots`)
+
 export function copyStateText({ state, lagSeconds = 0, transfer }: CopySummary): string {
   const text = state === 'behind' ? `${periodText(lagSeconds)} behind` : state
   if (!transfer) return text

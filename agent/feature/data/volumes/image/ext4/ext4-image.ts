@@ -3,13 +3,7 @@ import { join, resolve } from 'node:path'
 import { imageBytesFor } from '../../../../../../api/object/volume-kind.ts'
 import { unlessAborted } from '../../../../../../mesh/concurrency/unless-aborted.ts'
 import { attachDevice, detachDevice } from '../../../../../../mesh/mirror/service/device.ts'
-import {
-  flushFilesystem,
-  ProgramError,
-  type ProgramResult,
-  runDiskProgram,
-  tryProgram,
-} from '../../../../../../mesh/program/program.ts'
+import { flushFilesystem, runDiskProgram, tryProgram } from '../../../../../../mesh/program/program.ts'
 import { fileServerState } from '../../../../../worker/volume/replicated/file-server-state.ts'
 import type { Image, ImageUsage, Room, Snapshot, SnapshotFolder, StreamId } from '../image.ts'
 import { checkedName, deviceFileIn, filesOf, ImageFile } from '../image-file.ts'
@@ -20,6 +14,7 @@ import { canGrowOnline, isJournalEmpty, mkfsOptions, mountOptions, runWhileFroze
 import { decodeStream, encodeStream, xor } from './stream.ts'
 import { closeViews, openView } from './views.ts'
 
+const growthRetryMs = 60_000
 const scrubbed = 'temp-scrub'
 /** Giving up less than this would not help a full disk. */
 const leastHeldBytes = 64 * 2 ** 20
@@ -35,8 +30,8 @@ export class Ext4Image extends ImageFile implements Image {
   #isOpened = false
   #hasData = false
   #filesystemBytes = 0
-  /** Of the last growth before a mount. Its failure must not keep the volume down. */
-  #growth: ProgramResult | undefined
+  /** A failed growth before a mount. It must not keep the volume down, so the next attempt waits. */
+  #growthFailure: { error: Error; atMs: number } | undefined
   /** Of the snapshots that were sent or received. They are stored with the next ledger. */
   #digests = new Map<string, string>()
   /** The present blocks are this snapshot, whole. */
@@ -55,7 +50,8 @@ export class Ext4Image extends ImageFile implements Image {
   }
 
   get growsAtNextMount(): boolean {
-    return this.#hasData && this.#mustGrowOffline
+    const hasFailedRecently = performance.now() - (this.#growthFailure?.atMs ?? -Infinity) < growthRetryMs
+    return this.#hasData && this.#mustGrowOffline && !hasFailedRecently
   }
 
   get #mustGrowOffline(): boolean {
@@ -129,7 +125,7 @@ export class Ext4Image extends ImageFile implements Image {
   }
 
   async resize(): Promise<boolean> {
-    if (this.#growth && this.#growth.exitCode !== 0) throw new ProgramError('resize2fs', this.#growth)
+    if (this.#growthFailure) throw this.#growthFailure.error
     if (!this.#hasData || this.#filesystemBytes >= imageBytesFor(this.record)) return true
     if (!canGrowOnline()) return !this.growsAtNextMount
     await runDiskProgram([...(await this.host.programs()).resize2fs, await this.#attach()])
@@ -246,9 +242,15 @@ export class Ext4Image extends ImageFile implements Image {
   async usage(): Promise<ImageUsage> {
     const host = await statfs(this.directory)
     const spareBytes = host.bavail * host.bsize
-    if (!this.hasMount) return { usedBytes: (await this.diskUsage()).allocatedBytes, spareBytes }
+    const { allocatedBytes, snapshotBytes = 0 } = await this.diskUsage()
+    if (!this.hasMount) return { usedBytes: allocatedBytes - snapshotBytes, snapshotBytes, spareBytes }
     const { blocks, bfree, bavail, bsize } = await statfs(this.top)
-    return { usedBytes: (blocks - bfree) * bsize, usableBytes: (blocks - bfree + bavail) * bsize, spareBytes }
+    return {
+      usedBytes: (blocks - bfree) * bsize,
+      usableBytes: (blocks - bfree + bavail) * bsize,
+      snapshotBytes,
+      spareBytes,
+    }
   }
 
   async room(): Promise<Room> {
@@ -313,8 +315,13 @@ export class Ext4Image extends ImageFile implements Image {
       // The mount reports what this cannot repair.
       if (grows || superblock?.hasErrors) await tryProgram([...e2fsck, '-f', '-p', device], { timeoutMs: Infinity })
       if (grows) {
-        this.#growth = await tryProgram([...resize2fs, device], { timeoutMs: Infinity })
-        this.#filesystemBytes = imageBytesFor(this.record)
+        try {
+          await runDiskProgram([...resize2fs, device])
+          this.#filesystemBytes = imageBytesFor(this.record)
+          this.#growthFailure = undefined
+        } catch (error) {
+          this.#growthFailure = { error: error as Error, atMs: performance.now() }
+        }
       }
       await mkdir(this.top, { recursive: true, mode: 0o700 })
       await runDiskProgram(['mount', '-t', 'ext4', '-o', mountOptions, device, this.top])

@@ -38,6 +38,7 @@ test('a full volume can be snapshotted, emptied and grown, and takes only the sp
     await using folder = await image.openSnapshot('full')
     expect(content.equals(readFileSync(join(folder.path, 'file')))).toBe(true)
   }
+  await until('the snapshot has the file', async () => (await image.usage()).snapshotBytes! > 20 * mib)
   await image.deleteSnapshot('full')
   await until('the space has returned', async () => (await allocatedMib()) < 2)
   await image.allocate(64 * mib)
