@@ -238,6 +238,11 @@ export class Primary {
     const position = this.#position
     this.startSync()
     await this.#until(() => hasEnded() || this.#isConfirmed(position))
+    await this.clearIntents()
+  }
+
+  /** Clears the write intents of everything that both disks have made durable. Waits for neither the standby nor a flush. */
+  async clearIntents(): Promise<void> {
     await Promise.all([this.#sweepIfShared(), this.#sweepIfShared()])
   }
 

@@ -95,6 +95,8 @@ export interface VolumeRequests extends SnapshotRequests {
   leave: object
   /** Of a primary. Both image files must have this size already, or the standby's must get it before it connects. With a store, see `combinedBytes`. */
   grow: { sizeBytes: number }
+  /** Of a primary before a handover, so that its successor has nothing to compare. */
+  clearIntents: object
   /** Of a primary. Starts a paced check in the background, which pauses while the standby is not in sync. */
   check: { fromRegion: number }
   /** Held and later requests to the FUSE file fail with EIO. Resolves when the files can be opened again. */

@@ -27,10 +27,14 @@ function attribute(path: string): string {
   }
 }
 
-/** The kernel first waits for the device's requests, which the mirror may be holding. */
-async function setQueueOption(device: string, name: string, value: string): Promise<void> {
-  const path = queueFile(device, name)
-  if (attribute(path) !== value) await runDiskProgram(['tee', path], { input: value })
+/**
+ * In a child process, because the kernel first waits for the device's requests, which the mirror may be holding. Some kernels refuse some
+ * options.
+ */
+async function setQueueOptions(device: string, options: Record<string, string>): Promise<void> {
+  const changed = Object.entries(options).filter(([name, value]) => attribute(queueFile(device, name)) !== value)
+  const script = changed.map(([name, value]) => `echo ${Number(value)} >${queueFile(device, name)}`).join('\n')
+  if (script) await tryProgram(['sh', '-c', script], { timeoutMs: Infinity })
 }
 
 /** The MAJOR:MINOR of the file system that is mounted at a resolved path. */
@@ -92,10 +96,11 @@ export async function attachDevice(fuseFile: string, use: DeviceUse = 'allocated
   const device = attached ?? (await attachNew(path, use))
   // With direct I/O, the device submits several requests at once.
   await tryProgram(['losetup', '--direct-io=on', device], { timeoutMs: Infinity })
-  // These affect only the speed, and some kernels may refuse them.
-  for (const [name, value] of Object.entries(queueOptions)) await setQueueOption(device, name, value).catch(() => {})
-  if (use === 'allocated') await setQueueOption(device, 'discard_max_bytes', '0')
-  if (use === 'sparse') await setQueueOption(device, 'discard_max_bytes', discardBytes).catch(() => {})
+  const discard: Record<string, string> =
+    use === 'read-only' ? {} : { discard_max_bytes: use === 'sparse' ? discardBytes : '0' }
+  await setQueueOptions(device, { ...queueOptions, ...discard })
+  if (use === 'allocated' && attribute(queueFile(device, 'discard_max_bytes')) !== '0')
+    throw new Error(`discard cannot be turned off on ${device}`)
   return device
 }
 
@@ -110,7 +115,7 @@ export async function detachDevice(fuseFile: string): Promise<void> {
       max_sectors_kb: attribute(queueFile(device, 'max_hw_sectors_kb')),
       nr_requests: defaultRequests,
     }
-    for (const [name, value] of Object.entries(defaults)) await setQueueOption(device, name, value).catch(() => {})
+    await setQueueOptions(device, defaults)
     await runDiskProgram(['losetup', '--detach', device])
   }
   const { exitCode } = await tryProgram(['stat', '--file-system', path], { timeoutMs: probeMs })

@@ -123,6 +123,8 @@ export class Volumes {
         return { completion: this.#standby(volume).leave() }
       case 'grow':
         return { completion: this.#primary(volume).core.grow(parameters.sizeBytes) }
+      case 'clearIntents':
+        return { completion: this.#primary(volume).core.clearIntents() }
       case 'check':
         this.#primary(volume).check(parameters.fromRegion)
         return {}

@@ -92,7 +92,8 @@ function demandOf(view: VolumeView, volume: ReplicatedVolume): Demand {
   return {
     isUsed: bound.includes(status.primary),
     wanted: bound.sort()[0] ?? status.requested?.node,
-    isIdle: pods.length === 0,
+    // The handover is then known by the time that an evicted pod has stopped.
+    isIdle: pods.every(isDeleting),
   }
 }
 

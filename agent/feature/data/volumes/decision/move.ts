@@ -9,7 +9,7 @@ export interface Demand {
   isUsed: boolean
   /** The node on which a pod waits for the volume. */
   wanted?: string | undefined
-  /** No pod refers to the volume. */
+  /** No pod refers to the volume, except terminating ones. */
   isIdle: boolean
 }
 

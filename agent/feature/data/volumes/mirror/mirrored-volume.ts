@@ -3,6 +3,7 @@ import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
 import { isCurrentPeer } from '../decision/handover.ts'
 import type { HeldVolume, VolumeHooks } from '../holder/plugin.ts'
 import type { HolderReport } from '../holder/report.ts'
+import { succeeds } from '../image/program.ts'
 import { force, hasPermit, hasWaived, isConnected, isInSync, mayPromote } from './decisions.ts'
 import { divergedVersions, openDiverged } from './diverged.ts'
 import { MirrorLayer } from './layer.ts'
@@ -103,7 +104,11 @@ export class MirroredVolume implements VolumeHooks {
 
   isFlushed(to: string): boolean {
     const { status, state, held, note } = this.#side
-    return status?.role === 'primary' && isInSync(status, note) && !held.image.isMounted && isCurrentPeer(state, to)
+    const isFlushed =
+      status?.role === 'primary' && isInSync(status, note) && !held.image.isMounted && isCurrentPeer(state, to)
+    // Beside the Volume's update. It only shortens the successor's resync.
+    if (isFlushed) void succeeds(this.#side.request('clearIntents', {}))
+    return isFlushed
   }
 
   force(): Promise<{ epoch: number }> {
