@@ -5,7 +5,7 @@ import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { output } from '../../../../../test/lab/command.ts'
 import { SmallDisk } from '../../../../../test/lab/small-disk.ts'
-import { switchOff } from '../image/test/real-images.ts'
+import { killMirrorProcess, switchOff } from '../image/test/real-images.ts'
 import { readLedger } from './ledger.ts'
 import { Bank, type Counts } from './test/bank.ts'
 import { CopyScene, type SceneNode } from './test/copy-scene.ts'
@@ -72,6 +72,7 @@ test(`every copy passes the checks of both databases after each of ${cuts} power
           writeFileSync(join(node.directory, `unflushed-${round}`), 'lost')
           disks.get(node)!.shutDown()
           node.cut()
+          killMirrorProcess(node.directory)
         }
       })
       await Promise.all([primary.stop(), copy.stop()])
