@@ -96,8 +96,10 @@ test('a stopped standby holds commits until it is outdated, and catches up after
   const pid = await volume.standby.call('pid')
   process.kill(pid, 'SIGSTOP')
   const { mountPoint } = volume.primary
-  const writing = volume.primary.output(`touch ${mountPoint}/held; sync ${mountPoint}/held`)
-  await volume.primary.output(`until test -e ${mountPoint}/held; do sleep 0.05; done; sleep 0.2`)
+  // Outside the volume, where even creating a file can wait for a held journal commit.
+  const started = `${mountPoint}.started`
+  const writing = volume.primary.output(`touch ${started} ${mountPoint}/held; sync ${mountPoint}/held`)
+  await volume.primary.output(`until test -e ${started}; do sleep 0.05; done; sleep 0.2`)
   expect(Bun.peek.status(writing)).toBe('pending')
   await volume.outdateStandby()
   await writing
