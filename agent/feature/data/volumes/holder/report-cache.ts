@@ -49,9 +49,8 @@ export class ReportCache {
 
   async #measure(): Promise<void> {
     const { held } = this
-    const { spareBytes: _, ...usage } =
-      held.record && held.image.isMounted ? await held.image.usage() : { spareBytes: 0 }
-    this.#usage = usage
+    const usage = held.record && held.image.isMounted ? await held.image.usage() : undefined
+    this.#usage = { usedBytes: usage?.usedBytes, usableBytes: usage?.usableBytes, snapshotBytes: usage?.snapshotBytes }
   }
 
   #build(): HolderReport[] {
