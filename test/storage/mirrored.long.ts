@@ -1,4 +1,4 @@
-// Rotation: failover hosts external
+// Rotation: failover hosts
 /**
  * The class `mirrored` on two servers, in namespaces that are bound to no site. Head office is cordoned, and is the only voter. Only the
  * group `hosts` needs real hosts.
@@ -8,7 +8,6 @@ import { selectGroups } from '../lab/groups.ts'
 import { LanTill } from '../lab/sites/lan-till.ts'
 import { Shop, smallShop } from '../lab/sites/shop.ts'
 import * as admin from './mirror-admin-scenes.ts'
-import { external } from './mirror-external.ts'
 import { drain, endAgents, killPrimary, provision, pullCable, removeDatabase } from './mirror-scenes.ts'
 
 setDefaultTimeout(3600_000)
@@ -38,7 +37,6 @@ const groups: Record<string, Record<string, (till: LanTill) => Promise<unknown>>
     'a mirror moves to a storage network and a second disk, and waits while that network is down': admin.useOwnHardware,
     'uninstalling the primary leaves no device behind': admin.uninstallPrimary,
   },
-  external: { "Kubernetes' external storage tests pass": external },
 }
 
 const chosen = selectGroups(Object.entries(groups).map(([name, scenes]) => ({ name, scenes })))

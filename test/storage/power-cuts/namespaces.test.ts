@@ -15,7 +15,7 @@ let volume: Volume<NamespaceHost>
 
 beforeAll(async () => {
   const hosts = await createNamespaceHosts(cleanup)
-  volume = await Volume.create(hosts, { filesystem: 'ext4', sizeMb: 32, isSparse: true, workloads: [sqlite] })
+  volume = await Volume.create(hosts, { filesystem: 'ext4', sizeMb: 32, workloads: [sqlite] })
 })
 afterAll(() => cleanup.disposeAsync())
 

@@ -1,11 +1,18 @@
 /** One mirrored volume with its workloads. It keeps the agents' record, and takes their steps. */
 import { randomBytes } from 'node:crypto'
+import { mountOptions } from '../../../agent/feature/data/volumes/image/ext4/filesystem.ts'
 import type { Server } from './server.ts'
 import type { Workload } from './workloads.ts'
 
+/** As in the product, an ext4 image is sparse and has snapshots, which are verified like the workloads. A btrfs image is fully allocated. */
 const filesystems = {
-  ext4: { format: 'mkfs.ext4 -q -b 4096 -E nodiscard,assume_storage_prezeroed=1', check: 'e2fsck -fn' },
-  btrfs: { format: 'mkfs.btrfs -q --nodiscard', check: 'btrfs check --readonly' },
+  ext4: {
+    format: 'mkfs.ext4 -q -b 4096 -E nodiscard,assume_storage_prezeroed=1',
+    options: mountOptions,
+    check: 'e2fsck -fn',
+    isSparse: true,
+  },
+  btrfs: { format: 'mkfs.btrfs -q --nodiscard', options: 'noatime', check: 'btrfs check --readonly', isSparse: false },
 }
 
 export type Filesystem = keyof typeof filesystems
@@ -13,8 +20,6 @@ export type Filesystem = keyof typeof filesystems
 export interface VolumeOptions {
   filesystem: Filesystem
   sizeMb: number
-  /** A sparse image has snapshots, which are verified like the workloads. By default the images are fully allocated. */
-  isSparse?: boolean
   workloads: Workload[]
 }
 
@@ -41,18 +46,19 @@ export class Volume<Host extends Server = Server> {
   static async create<Host extends Server>(servers: [Host, Host], options: VolumeOptions): Promise<Volume<Host>> {
     const volume = new Volume(servers, options)
     const { primary } = volume
+    const { format, isSparse } = filesystems[options.filesystem]
     await volume.powerOn()
     for (const server of servers) {
-      const allocate = options.isSparse ? 'truncate --size' : 'fallocate --length'
+      const allocate = isSparse ? 'truncate --size' : 'fallocate --length'
       await server.output(`${allocate} ${options.sizeMb}M ${server.files.image}; sync ${server.files.image}`)
-      if (options.isSparse) server.files.store = `${server.files.image}.store`
-      if (options.isSparse) await server.output(`touch ${server.files.store}; sync -f ${server.files.store}`)
+      if (isSparse) server.files.store = `${server.files.image}.store`
+      if (isSparse) await server.output(`touch ${server.files.store}; sync -f ${server.files.store}`)
       await server.call('createMetadata', server.files, { volumeId: 'data', isConsistent: server === primary })
     }
     await volume.openPrimary()
     await volume.outdateStandby()
     const device = await primary.call('attachDevice', primary.files.device)
-    await primary.output(`${filesystems[options.filesystem].format} ${device}; ${volume.#mountCommand(device)}`)
+    await primary.output(`${format} ${device}; ${volume.#mountCommand(device)}`)
     for (const workload of options.workloads) await workload.create(primary)
     await primary.output(`umount ${primary.mountPoint}`)
     return volume
@@ -113,7 +119,7 @@ export class Volume<Host extends Server = Server> {
     if (this.#isMounted) return
     const { primary } = this
     const device = await this.#checkFilesystem()
-    if (this.#options.isSparse) await this.#renewSnapshot()
+    if (filesystems[this.#options.filesystem].isSparse) await this.#renewSnapshot()
     await primary.output(this.#mountCommand(device))
     await Promise.all(this.#options.workloads.map((workload) => workload.verify(primary)))
     this.verifications++
@@ -176,6 +182,7 @@ export class Volume<Host extends Server = Server> {
   }
 
   #mountCommand(device: string): string {
-    return `mount -t ${this.#options.filesystem} -o noatime ${device} ${this.primary.mountPoint}`
+    const { filesystem } = this.#options
+    return `mount -t ${filesystem} -o ${filesystems[filesystem].options} ${device} ${this.primary.mountPoint}`
   }
 }

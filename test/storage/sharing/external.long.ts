@@ -2,6 +2,7 @@
 import '../../lab/needs-root.ts'
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from 'bun:test'
 import { join } from 'node:path'
+import { protectedClassName } from '../../../api/object/volume-kind.ts'
 import { build } from '../../conformance/programs.ts'
 import { describeIf } from '../../lab/conditional.ts'
 import { commonCapabilities, externalTests, replicatedDriver, writeTestDriver } from '../external-tests.ts'
@@ -20,7 +21,7 @@ describeIf(process.arch === 'x64', 'real hosts need x86-64')('shared volumes on 
 
   test("pass Kubernetes' external storage tests", async () => {
     const flags = await writeTestDriver(join(hosts.servers[0]!.directory, 'driver.json'), {
-      ...replicatedDriver('mirrored'),
+      ...replicatedDriver(protectedClassName),
       minimumSize: '64Mi',
       accessModes: ['ReadWriteMany'],
       capabilities: [...commonCapabilities, 'RWX', 'capReadOnlyMany', 'snapshotDataSource', 'pvcDataSource'],
