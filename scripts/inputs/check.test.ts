@@ -31,7 +31,7 @@ const registry = Bun.serve({
     const name = programNames.find((each) => path.includes(each.replace('-plugins', '')))
     const versions = name ? (published[name] ?? [locked(name)]) : 404
     if (typeof versions === 'number') return new Response('not available', { status: versions })
-    if (name === 'bun') {
+    if (name === 'bun' || name === 'moment-timezone') {
       const manifests = Object.fromEntries(versions.map((version) => [version, { name: path, version, dist: {} }]))
       return Response.json({ name: path, 'dist-tags': { latest: versions.at(-1) }, versions: manifests })
     }
@@ -72,7 +72,7 @@ test('pre-releases do not count, nor do newer minor releases of a program that f
   for (const name of ['restic', 'bun'] as const) published[name] = [locked(name), `${nextMinor(name)}-rc.1`]
   const { state, blockers, text } = await check()
   expect([state, blockers]).toEqual(['current', []])
-  expect(text.match(/ current$/gm)).toHaveLength(8)
+  expect(text.match(/ current$/gm)).toHaveLength(9)
 })
 
 test('a newer minor release blocks a release if the program has no maintained branches', async () => {

@@ -17,7 +17,7 @@ export interface LockedInput {
   path: string
 }
 
-/** The programs that a release must have in their newest version. */
+/** The programs that a release must have in their newest version. moment-timezone has the built-in copy of tzdata. */
 export const programNames = [
   'containerd',
   'runc',
@@ -27,6 +27,7 @@ export const programNames = [
   'kubectl',
   'haproxy',
   'bun',
+  'moment-timezone',
 ] as const
 
 export type ProgramName = (typeof programNames)[number]

@@ -1,5 +1,6 @@
 /** The bundled programs that must be current for a release: their locked versions, and the published ones. */
 
+import { devDependencies } from '../../package.json'
 import { isOlder } from '../debian/version.ts'
 import { clientsPin, clientVersions, goPins, helmModule } from '../payload/go-pins.ts'
 import { goToolchain } from '../payload/go-toolchain.ts'
@@ -16,6 +17,8 @@ const timeoutMs = 120_000
 export function lockedVersion({ others, debian }: Lock, name: ProgramName): string {
   // Helm shares kubectl's line of the lock file.
   if (name === 'helm') return clientVersions.helm
+  // The lock file pins the npm packages together, by the hash of bun.lock.
+  if (name === 'moment-timezone') return devDependencies[name]
   return [...others, ...debian].find((each) => each.name === (modules.get(name) ?? name))!.version
 }
 
@@ -42,8 +45,10 @@ export async function publishedVersions(
   name: Exclude<ProgramName, 'haproxy'>,
   variables: Record<string, string>,
 ): Promise<string[]> {
-  if (name === 'bun')
-    return JSON.parse(await ask([process.execPath, 'info', '@oven/bun-linux-x64', 'versions', '--json'], variables))
+  if (name === 'bun' || name === 'moment-timezone') {
+    const npmName = name === 'bun' ? '@oven/bun-linux-x64' : name
+    return JSON.parse(await ask([process.execPath, 'info', npmName, 'versions', '--json'], variables))
+  }
   const { go, environment } = goToolchain()
   const settings = { ...environment, GO111MODULE: 'on', GOWORK: 'off', GOFLAGS: '-mod=mod', ...variables }
   const [, ...versions] = (await ask([go, 'list', '-m', '-versions', modules.get(name)!], settings)).trim().split(' ')

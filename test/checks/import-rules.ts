@@ -38,6 +38,7 @@ export const compiledPackages = [
   'hyperdht',
   'hyperswarm',
   'jose',
+  'moment-timezone',
   'nodemailer',
   'oauth4webapi',
   'pino',

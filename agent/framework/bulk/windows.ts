@@ -1,6 +1,8 @@
-/** Maintenance windows and transfer hours, one on each line: `SITE DAYS HH:MM-HH:MM TIME_ZONE`. Pure. */
+/** Maintenance windows and transfer hours, one on each line: `SITE DAYS HH:MM-HH:MM TIME_ZONE`. */
 
 import { siteNamePattern } from '../../../api/object/site.ts'
+import { isSkipped } from '../../../api/schema/time-zone/wall-clock.ts'
+import { zoneNamed } from '../../../api/schema/time-zone/zones.ts'
 
 export interface Window {
   /** `*` stands for all sites without a window of their own. */
@@ -14,6 +16,7 @@ export interface Window {
 
 const dayNames = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 const dayMinutes = 24 * 60
+const minuteMs = 60_000
 const modulo = (value: number, base: number): number => ((value % base) + base) % base
 
 function parseDays(text: string): number[] | undefined {
@@ -32,13 +35,6 @@ function parseMinute(text: string): number | undefined {
     : undefined
 }
 
-function minuteOfWeek(nowMs: number, timeZone: string): number {
-  const fields = { weekday: 'short', hour: 'numeric', minute: 'numeric', hourCycle: 'h23' } as const
-  const parts = new Intl.DateTimeFormat('en-US', { timeZone, ...fields }).formatToParts(nowMs)
-  const { weekday = '', hour, minute } = Object.fromEntries(parts.map(({ type, value }) => [type, value]))
-  return dayNames.indexOf(weekday.toLowerCase()) * dayMinutes + Number(hour) * 60 + Number(minute)
-}
-
 export function parseWindow(line: string, reject: (message: string) => undefined): Window | undefined {
   const [site = '', dayText = '', times = '', timeZone, extra] = line.split(/\s+/)
   if (timeZone === undefined || extra !== undefined || (site !== '*' && !siteNamePattern.test(site))) {
@@ -52,21 +48,32 @@ export function parseWindow(line: string, reject: (message: string) => undefined
   if (start === undefined || end === undefined || start === end || more.length > 0) {
     return reject('expected two different times, such as 22:00-04:00')
   }
-  try {
-    minuteOfWeek(0, timeZone)
-  } catch {
-    return reject('expected a time zone such as Europe/Berlin or UTC')
-  }
+  if (!zoneNamed(timeZone)) return reject('expected a time zone such as Europe/Berlin or UTC')
   return { site, days, startMinute: start, lengthMinutes: modulo(end - start, dayMinutes) || dayMinutes, timeZone }
+}
+
+/** If the window contains this reading of the clocks, the reading at which it has opened. Both are in minutes, as if they were UTC. */
+function openingMinute({ days, startMinute, lengthMinutes }: Window, minute: number): number | undefined {
+  // 1 January 1970 was a Thursday.
+  const elapsed = days.map((day) => modulo(minute - (day - 3) * dayMinutes - startMinute, 7 * dayMinutes))
+  const since = Math.min(...elapsed)
+  return since < lengthMinutes ? minute - since : undefined
+}
+
+function isOpen(window: Window, nowMs: number): boolean {
+  const zone = zoneNamed(window.timeZone)!
+  const openingWith = (offsetMs: number) => openingMinute(window, Math.floor((nowMs + offsetMs) / minuteMs))
+  if (openingWith(zone(nowMs)) !== undefined) return true
+  // A window that the clocks skip entirely opens when it would have opened without their change.
+  const first = openingWith(zone(nowMs - dayMinutes * minuteMs))
+  return (
+    first !== undefined && [first, first + window.lengthMinutes - 1].every((one) => isSkipped(one * minuteMs, zone))
+  )
 }
 
 /** A site without any window is always open. */
 export function isWindowOpen(windows: readonly Window[], site: string, nowMs: number): boolean {
   const own = windows.filter((window) => window.site === site)
   const applying = own.length > 0 ? own : windows.filter((window) => window.site === '*')
-  const isOpen = ({ days, startMinute, lengthMinutes, timeZone }: Window) => {
-    const minute = minuteOfWeek(nowMs, timeZone)
-    return days.some((day) => modulo(minute - day * dayMinutes - startMinute, 7 * dayMinutes) < lengthMinutes)
-  }
-  return applying.length === 0 || applying.some(isOpen)
+  return applying.length === 0 || applying.some((window) => isOpen(window, nowMs))
 }

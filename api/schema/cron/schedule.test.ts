@@ -1,6 +1,5 @@
 import { expect, test } from 'bun:test'
 import { nextTimeMs, parseSchedule } from './schedule.ts'
-import { isTimeZone } from './time-zone.ts'
 
 // Source: github.com/robfig/cron/v3, spec_test.go TestNext and parser_test.go.
 test.each([
@@ -58,14 +57,5 @@ test('what never comes, and what is no schedule', () => {
     '@every 5',
   ]) {
     expect(() => parseSchedule(text)).toThrow()
-  }
-})
-
-test('names of time zones', () => {
-  for (const name of ['UTC', 'Europe/Berlin', 'America/Argentina/Buenos_Aires', 'Etc/GMT+5']) {
-    expect([name, isTimeZone(name)]).toEqual([name, true])
-  }
-  for (const name of ['', 'Local', '+01:00', 'Mars/Olympus', 'Europe/Berlin ']) {
-    expect([name, isTimeZone(name)]).toEqual([name, false])
   }
 })

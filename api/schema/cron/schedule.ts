@@ -1,5 +1,7 @@
 import { goDurationMs } from '../form.ts'
-import { instantsOf, type LocalTime, localTimeOf } from './time-zone.ts'
+import { instantsOf, type LocalTime, localTimeOf } from '../time-zone/wall-clock.ts'
+import type { Zone } from '../time-zone/zone.ts'
+import { zoneNamed } from '../time-zone/zones.ts'
 
 /**
  * Cron schedules of five fields, and `@hourly` and its like.
@@ -95,18 +97,19 @@ function parseField(text: string, least: number, most: number, names: string[], 
  * The first time after `afterMs` at which the clocks of the zone show what the schedule says; undefined when there is
  * none within years. An hour that daylight saving skips has no times, one that comes twice has them twice.
  *
- * @param timeZone an IANA name; default UTC
+ * @param timeZone a name that `isTimeZone` accepts; default UTC
  */
 export function nextTimeMs(schedule: Schedule, afterMs: number, timeZone = 'UTC'): number | undefined {
   if (schedule.everyMs !== undefined) return Math.floor(afterMs / 1000) * 1000 + schedule.everyMs
+  const zone = zoneNamed(timeZone)!
   let timeMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs
   const lastYear = new Date(timeMs).getUTCFullYear() + farthestYears
   for (;;) {
-    const local = localTimeOf(timeMs, timeZone)
+    const local = localTimeOf(timeMs, zone)
     if (local.year > lastYear) return undefined
-    if (!schedule.months.has(local.month)) timeMs = startOfDay(local.year, local.month + 1, 1, timeMs, timeZone)
+    if (!schedule.months.has(local.month)) timeMs = startOfDay(local.year, local.month + 1, 1, timeMs, zone)
     else if (!matchesDay(schedule, local)) {
-      timeMs = startOfDay(local.year, local.month, local.day + 1, timeMs, timeZone)
+      timeMs = startOfDay(local.year, local.month, local.day + 1, timeMs, zone)
     } else if (!schedule.hours.has(local.hour)) timeMs += hourMs - local.minute * minuteMs
     else if (!schedule.minutes.has(local.minute)) timeMs += untilMinute(schedule.minutes, local.minute) * minuteMs
     else return timeMs
@@ -121,9 +124,9 @@ function untilMinute(minutes: ReadonlySet<number>, minute: number): number {
 }
 
 /** Months and days may be beyond their end: they run over into the next. */
-function startOfDay(year: number, month: number, day: number, afterMs: number, timeZone: string): number {
+function startOfDay(year: number, month: number, day: number, afterMs: number, zone: Zone): number {
   const midnight = Date.UTC(year, month - 1, day)
-  const later = instantsOf(midnight, timeZone).filter((timeMs) => timeMs > afterMs)
+  const later = instantsOf(midnight, zone).filter((timeMs) => timeMs > afterMs)
   return later.length > 0 ? Math.min(...later) : afterMs + hourMs
 }
 

@@ -1,9 +1,9 @@
 import { millisOf, timestamp } from '../../../../api/object/time.ts'
 import { nextTimeMs, parseSchedule, type Schedule } from '../../../../api/schema/cron/schedule.ts'
-import { isTimeZone, localTimeOf } from '../../../../api/schema/cron/time-zone.ts'
 import { cronjobs } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob, CronJobStatus, Job } from '../../../../api/schema/generated/types/batch-v1.ts'
 import type { ObjectReference } from '../../../../api/schema/generated/types/core-v1.ts'
+import { isTimeZone, zoneNamed } from '../../../../api/schema/time-zone/zones.ts'
 import { controllerReference, isDeleting, nameOf, namespaceOf, uidOf } from '../../object/meta.ts'
 import { scheduledTimeAnnotation } from '../../object/tick.ts'
 import { endOf, expiredJobs, isInFuture, lastSuccess } from './history.ts'
@@ -125,8 +125,7 @@ function jobOf(cron: CronJob, name: string, timeMs: number): Job {
 
 /** As the clocks of the zone show it, with their distance from UTC. */
 function zonedTime(timeMs: number, timeZone = 'UTC'): string {
-  const { year, month, day, hour, minute } = localTimeOf(timeMs, timeZone)
-  const aheadMinutes = Math.round((Date.UTC(year, month - 1, day, hour, minute) - timeMs) / 60_000)
+  const aheadMinutes = Math.round(zoneNamed(timeZone)!(timeMs) / 60_000)
   if (aheadMinutes === 0) return timestamp(timeMs)
   const two = (value: number) => String(Math.floor(value)).padStart(2, '0')
   const distance = Math.abs(aheadMinutes)

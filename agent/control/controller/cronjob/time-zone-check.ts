@@ -1,13 +1,13 @@
 import type { ObjectCheck } from '../../../../api/object/object-check.ts'
 import { cronjobs } from '../../../../api/schema/generated/resources.ts'
 import type { CronJob } from '../../../../api/schema/generated/types/batch-v1.ts'
+import { localZone, localZoneName } from '../../../../api/schema/time-zone/zones.ts'
 import { warningAbout } from '../../../framework/settings-checks.ts'
 
 /** The server's time zone, unless it equals UTC all year. */
 function zoneOtherThanUtc(): string | undefined {
-  const year = new Date().getFullYear()
-  const isUtc = [0, 6].every((month) => new Date(year, month).getTimezoneOffset() === 0)
-  return isUtc ? undefined : new Intl.DateTimeFormat().resolvedOptions().timeZone
+  const [zone, year] = [localZone(), new Date().getUTCFullYear()]
+  return [0, 6].every((month) => zone(Date.UTC(year, month)) === 0) ? undefined : localZoneName()
 }
 
 function runsEveryHour(schedule: string): boolean {

@@ -1,5 +1,6 @@
 /** Timestamps and durations. Upstream: common/types/timestamp.go and duration.go of cel-go. */
 import { parseDuration } from '../../form.ts'
+import { zoneNamed } from '../../time-zone/zones.ts'
 import { CelError, Duration, Timestamp, type Value } from './value.ts'
 
 const second = 1_000_000_000n
@@ -105,33 +106,11 @@ export function timePart(name: string, value: Value, zone?: Value): Value {
     : BigInt(parts[name]!(new Date(ms + offset)))
 }
 
-const zones = new Map<string, Intl.DateTimeFormat | undefined>()
-const maxZones = 100
-
 /** Milliseconds east of Greenwich at that time. */
 function zoneOffset(zone: string, ms: number): number | undefined {
   if (zone.includes(':')) {
     const minutes = offsetOf(zone)
     return minutes === undefined ? undefined : minutes * 60_000
   }
-  if (zone === '' || zone === 'UTC') return 0
-  if (!zones.has(zone)) {
-    if (zones.size >= maxZones) zones.clear()
-    zones.set(zone, zoneFormat(zone))
-  }
-  const format = zones.get(zone)
-  if (!format) return undefined
-  const named = Object.fromEntries(format.formatToParts(ms).map(({ type, value }) => [type, Number(value)]))
-  const { year, month, day, hour, minute, second: seconds } = named as Record<string, number>
-  return Date.UTC(year!, month! - 1, day, hour! % 24, minute, seconds) - Math.floor(ms / 1000) * 1000
-}
-
-function zoneFormat(timeZone: string): Intl.DateTimeFormat | undefined {
-  const digits = 'numeric'
-  const fields = { year: digits, month: digits, day: digits, hour: digits, minute: digits, second: digits } as const
-  try {
-    return new Intl.DateTimeFormat('en-US', { ...fields, timeZone, hour12: false })
-  } catch {
-    return undefined
-  }
+  return zone === '' ? 0 : zoneNamed(zone)?.(ms)
 }

@@ -1,7 +1,7 @@
 /** Upstream: ValidateCronJobCreate. */
 import { parseSchedule } from '../../cron/schedule.ts'
-import { isTimeZone } from '../../cron/time-zone.ts'
 import type { CronJob, JobSpec } from '../../generated/types/batch-v1.ts'
+import { isTimeZone } from '../../time-zone/zones.ts'
 import type { FieldErrors } from '../rule/field-error.ts'
 import { validateJobSpec } from './job.ts'
 
