@@ -47,6 +47,19 @@ test('a created object has what the server decides and is read back the same', a
   expect(await client.resource(pods, 'default').get('a')).toEqual(made)
 })
 
+test.each([
+  ['system:serviceaccount:kube-system:horizontal-pod-autoscaler', 'kube-controller-manager'],
+  ['system:serviceaccount:kube-system:deployment-controller', 'kube-controller-manager'],
+  ['system:serviceaccount:kube-system:autoregister', 'kube-apiserver'],
+  ['system:kube-scheduler', 'kube-scheduler'],
+  ['system:apiserver', 'kube-apiserver'],
+  ['system:node:s1', 'kubelet'],
+  ['system:skein:volumes', 'volumes'],
+])('%s writes as the field manager %s', async (user, manager) => {
+  const { metadata } = await client.as(user).resource(pods, 'default').create(pod('a'))
+  expect(metadata?.managedFields).toMatchObject([{ manager }])
+})
+
 test('refusals have upstream reasons', async () => {
   const inDefault = client.resource(pods, 'default')
   await inDefault.create(pod('a'))

@@ -11,6 +11,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from '../client/client.ts'
+import { fieldManagerOf } from '../client/field-manager.ts'
 import { BriefObject } from '../client/lazy-object.ts'
 import { conformValue } from '../codec/body.ts'
 import type { ApiObject, KubernetesObject } from '../object/object.ts'
@@ -264,7 +265,7 @@ class InProcessResource<T extends KubernetesObject> implements ResourceClient<T>
       isTrusted: true,
       term,
       dryRun: options.dryRun,
-      fieldManager: options.fieldManager ?? user.name.split(':').at(-1),
+      fieldManager: options.fieldManager ?? fieldManagerOf(user.name),
       cause: options.cause ? Number(options.cause) || undefined : undefined,
       warn() {},
     }

@@ -10,6 +10,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from '../client/client.ts'
+import { fieldManagerOf } from '../client/field-manager.ts'
 import { isReason } from '../object/api-error.ts'
 import type { KubernetesObject } from '../object/object.ts'
 import type { ResourceRef } from '../object/resource-ref.ts'
@@ -135,7 +136,9 @@ export class RemoteResource<T extends KubernetesObject> implements ResourceClien
   ): Promise<R> {
     const { connection, nodeName } = this.parts
     const namespace = this.#namespaceOf(body)
-    const query = new URLSearchParams({ fieldManager: options.fieldManager ?? nodeName.slice(0, 128) })
+    const query = new URLSearchParams({
+      fieldManager: options.fieldManager ?? fieldManagerOf(`system:node:${nodeName}`),
+    })
     if (options.dryRun) query.set('dryRun', 'All')
     if (options.force) query.set('force', 'true')
     const path = `${requestPath(this.ref, namespace, name, subresource)}?${query}`
