@@ -1,14 +1,28 @@
 import { chmod, chown, mkdir } from 'node:fs/promises'
-import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
+import type { EmptyDirVolumeSource, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { isMountPoint } from '../../../mesh/removal/mount-id.ts'
 import { pageSizeOf } from '../host/huge-pages.ts'
 import { mount, mountFlags } from '../host/mount.ts'
-import { wholeUnits } from '../model/resources.ts'
+import { podCpuAndMemory, wholeUnits } from '../model/resources.ts'
 import { mountTmpfs } from './filesystem/tmpfs.ts'
 
-export async function createEmptyDir(directory: string, pod: Pod, medium = '', sizeLimit?: string): Promise<void> {
+/** A volume in memory cannot hold more than its pod or the node may use. Upstream: calculateEmptyDirMemorySize. */
+function sizeBytesOf(pod: Pod, { medium, sizeLimit }: EmptyDirVolumeSource, nodeMemory?: string): number | undefined {
+  const ofMemory = medium === 'Memory' ? [podCpuAndMemory(pod).memoryLimitBytes, wholeUnits(nodeMemory)] : []
+  const limits = [wholeUnits(sizeLimit), ...ofMemory].flatMap((bytes) => bytes || [])
+  return limits.length > 0 ? Math.min(...limits) : undefined
+}
+
+/** `nodeMemory` is the node's allocatable memory. */
+export async function createEmptyDir(
+  directory: string,
+  pod: Pod,
+  source: EmptyDirVolumeSource,
+  nodeMemory?: string,
+): Promise<void> {
+  const { medium = '' } = source
   const isMade = (await mkdir(directory, { recursive: true })) !== undefined
-  const isMounted = medium !== '' && mountMedium(directory, pod, medium, wholeUnits(sizeLimit))
+  const isMounted = medium !== '' && mountMedium(directory, pod, medium, sizeBytesOf(pod, source, nodeMemory))
   if (!isMade && !isMounted) return
   const group = pod.spec!.securityContext?.fsGroup
   if (group !== undefined) await chown(directory, 0, group)

@@ -93,7 +93,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       metadata: { name: uid, namespace: 'default', uid },
       spec: { containers: [], volumes: list },
     })
-    const prepare = (pod: Pod) => volumes.prepare(pod, { podIPs: [], hostIPs: [] } as never)
+    const prepare = (pod: Pod) => volumes.prepare(pod, { podIPs: [], hostIPs: [], allocatable: { memory: '1Gi' } })
     const isInMemory = (path: string) => statfsSync(path).type === 0x01021994
 
     test('volumes that would be too large together are refused before a file is written', async () => {
@@ -193,6 +193,22 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       expect(readFileSync(join(people, 'disk/file'), 'utf8')).toBe('kept')
       Bun.spawnSync(['umount', join(people, 'disk')])
     })
+
+    test.each([
+      [undefined, undefined, 1024],
+      ['128Mi', undefined, 128],
+      ['128Mi', '4Mi', 4],
+      ['128Mi', '256Mi', 128],
+    ])(
+      'with a memory limit of %p and a sizeLimit of %p, a volume in memory has %d MiB',
+      async (memory, sizeLimit, mib) => {
+        const pod = podWith('sized', { name: 'm', emptyDir: { medium: 'Memory', sizeLimit } })
+        pod.spec!.containers = [{ name: 'main', resources: { limits: memory ? { memory } : {} } }]
+        const { blocks, bsize } = statfsSync((await prepare(pod)).get('m')!.path)
+        await volumes.release('sized')
+        expect(blocks * bsize).toBe(mib * 2 ** 20)
+      },
+    )
 
     test('a volume in memory keeps its files when the agent starts again', async () => {
       const pod = podWith('memory', { name: 'm', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } })

@@ -154,7 +154,7 @@ export class PodVolumes {
     if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)
     if (volume.nfs) return this.#mountNfs(pod, volume.name, volume.nfs)
     if (volume.emptyDir) {
-      await createEmptyDir(directory, pod, volume.emptyDir.medium, volume.emptyDir.sizeLimit)
+      await createEmptyDir(directory, pod, volume.emptyDir, fields.allocatable.memory)
       this.drivers.layout.addEmptyDir(pod.metadata!.uid!, volume.name, directory)
       return { path: directory, readOnly: false }
     }
