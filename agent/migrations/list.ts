@@ -5,6 +5,7 @@ import { raftLog } from './raft-log.ts'
 import { safeguards } from './safeguards.ts'
 import { secretsEncryption } from './secrets-encryption.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
+import { tenantGrants } from './tenant-grants.ts'
 
 /** All migrations, in the order in which they run. An entry stays permanently, because a backup of any release may be restored. */
 export const migrations: readonly Migration[] = [
@@ -14,6 +15,7 @@ export const migrations: readonly Migration[] = [
   backupSettings,
   siteArpTargets,
   drbd,
+  tenantGrants,
 ]
 
 export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)

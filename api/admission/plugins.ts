@@ -24,6 +24,7 @@ import { replicatedVolumeRules } from './replicated-volumes.ts'
 import { runtimeClass } from './runtime-class.ts'
 import { serviceAccountAdmission } from './service-account.ts'
 import { storageProtection } from './storage-protection.ts'
+import { tenantLimits } from './tenant/tenant-limits.ts'
 import { topologyLabels } from './topology-labels.ts'
 import { webhooks } from './webhook/webhooks.ts'
 
@@ -43,6 +44,7 @@ export function admissionPlugins(
     ...(withAccounts ? [serviceAccountAdmission] : []),
     podSecurity(log),
     serverDevices,
+    tenantLimits(authorizer),
     nodeTaint,
     podPriority,
     defaultTolerations,

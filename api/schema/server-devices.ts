@@ -2,7 +2,7 @@
 import type { PodSpec } from './generated/types/core-v1.ts'
 
 export const serverDevicePrefix = 'device.skein/'
-const label = `${serverDevicePrefix}allowed`
+export const serverDeviceLabel = `${serverDevicePrefix}allowed`
 
 /** Names of the resources. */
 export function serverDevicesOf({ containers = [], initContainers = [] }: PodSpec): string[] {
@@ -20,6 +20,7 @@ export function serverDeviceRefusal(
   labels: Record<string, string> | undefined,
   mayBePrivileged: boolean,
 ): string | undefined {
-  if (labels?.[label] === undefined ? mayBePrivileged : labels[label] === 'true') return undefined
-  return `pods of this namespace may not have the devices of servers; to allow it: kubectl label --overwrite namespace ${namespace} ${label}=true`
+  if (labels?.[serverDeviceLabel] === undefined ? mayBePrivileged : labels[serverDeviceLabel] === 'true')
+    return undefined
+  return `pods of this namespace may not have the devices of servers; to allow it: kubectl label --overwrite namespace ${namespace} ${serverDeviceLabel}=true`
 }

@@ -15,9 +15,10 @@ export const nameCatalogue: Record<string, readonly NameEntry[]> = {
   ],
   'Annotations that you set': [
     ['skein.local/alerts', 'Namespace, workload, Pod, Secret, PersistentVolumeClaim, Service, Ingress, Gateway', '`"false"` turns off its [application alerts](../tasks/alerts.md#application-alerts).'],
-    ['skein.local/allowed-addresses', 'Namespace', 'Reserved addresses that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `10.43.0.50, 192.168.1.240/28`.'],
+    ['skein.local/allowed-addresses', 'Namespace', 'Reserved addresses and external IPs that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `10.43.0.50, 192.168.1.240/28`.'],
     ['skein.local/allowed-hosts', 'Namespace', 'The host names that its users [may add](ingress.md#host-name-grants), such as `shop.example.com, *.shop.internal`.'],
     ['skein.local/allowed-ports', 'Namespace', 'Reserved ports that the namespace [may use](../tasks/load-balancers.md#port-conflicts-and-grants), such as `22, UDP/53, 8000-8099`.'],
+    ['skein.local/allowed-priority-classes', 'Namespace', 'The system priority classes that its tenants [may use](users.md#restricted-namespaces), such as `system-cluster-critical`.'],
     ['skein.local/import-routes', 'BGPPeer', "The private networks within which the router's routes [are imported](bgp.md#import-routes)."],
     ['skein.local/pod-clients', 'BGPAdvertisement', 'Also [announces the pod ranges](bgp.md#announce-pod-ranges), and lets these networks connect to pods.'],
     ['skein.local/backup', 'PersistentVolumeClaim, PersistentVolume of a bind mount', '`"false"` excludes the volume from [backups](../tasks/backup.md#back-up-volumes) and their warnings. `"true"` includes a [bind mount](backups.md#bind-mounts-of-compose-projects).'],

@@ -135,6 +135,8 @@ test('an editor gets neither root nor a foreign host name, and a revoked name lo
   const privileged = 'run root --image=skein.local/busybox:1 --privileged'
   await expectOutputs('bob', {
     [`kubectl ${privileged}`]: /^1 .*violates PodSecurity/,
+    'kubectl run urgent --image=skein.local/busybox:1 --overrides={"spec":{"priorityClassName":"system-node-critical"}}':
+      /^1 .*uses the priority class/,
     'kubectl create ingress nas --rule=nas.lan/*=web:80': /^1 .*may not use the host name nas.lan/,
   })
   const add = (role: string) => server.ask('user', 'add', 'eve', '--role', role, '--out', join(laptop.directory, role))

@@ -8,9 +8,10 @@ import { namespaces } from '../../schema/generated/resources.ts'
 import type { Namespace, Service } from '../../schema/generated/types/core-v1.ts'
 import { publishedPorts } from '../../schema/service/port-claims.ts'
 import { allowedPortsAnnotation, grantsOf } from '../../schema/service/port-grants.ts'
+import { Tenants } from '../tenant/tenants.ts'
 import { missingPermission } from './object-permission.ts'
 
-/** On a Namespace: names, `*.DOMAIN` for all names below a domain, or `*`. Without the annotation, all names are allowed. */
+/** On a Namespace: names, `*.DOMAIN` for all names below a domain, or `*`. Without it, only tenants are limited. */
 export const allowedHostsAnnotation = 'skein.local/allowed-hosts'
 
 const namingResources = ['services', ...claimingResources]
@@ -39,12 +40,14 @@ const covers = (grant: string, host: string): boolean =>
   grant === host || grant === '*' || (grant.startsWith('*.') && host.endsWith(grant.slice(1)))
 
 /** The first host name or public port that the write adds without a grant, and the annotation that would grant it. */
-function ungranted(owner: KubernetesObject, object: KubernetesObject, current?: KubernetesObject): string[] {
-  const [grants, held] = [
-    namesIn(owner.metadata!.annotations![allowedHostsAnnotation]),
-    current ? hostsOf(current) : [],
-  ]
-  const host = hostsOf(object).find((one) => !held.includes(one) && !grants.some((grant) => covers(grant, one)))
+function ungranted(
+  owner: KubernetesObject,
+  isGrantedHost: (host: string) => boolean,
+  object: KubernetesObject,
+  current?: KubernetesObject,
+): string[] {
+  const held = current ? hostsOf(current) : []
+  const host = hostsOf(object).find((one) => !held.includes(one) && !isGrantedHost(one))
   if (host !== undefined) return [`use the host name ${host}`, allowedHostsAnnotation]
   if (object.kind !== 'Service') return []
   const [{ ports }, before] = [grantsOf(owner as Namespace), current ? publishedPorts(current as Service) : []]
@@ -54,18 +57,31 @@ function ungranted(owner: KubernetesObject, object: KubernetesObject, current?: 
   return port === undefined ? [] : [`publish the port ${port}`, allowedPortsAnnotation]
 }
 
-/** Lets the users of a namespace with host name grants add only granted names and public ports. An object keeps what it has. */
+/**
+ * Lets the users of a namespace with host name grants add only granted names and public ports. Without grants, its tenants get the
+ * names that the namespace uses already. An object keeps what it has.
+ */
 export function hostGrants(authorizer: Authorizer): AdmissionPlugin {
   return {
     name: 'HostGrants',
     validate(request) {
       const { definition, object, current, namespace, name, view } = request
-      if (!object || !namingResources.includes(qualifiedResource(definition))) return
+      const resource = qualifiedResource(definition)
+      if (!object || !namingResources.includes(resource)) return
       const owner = view.get(namespaces, '', namespace)?.object
-      if (owner?.metadata.annotations?.[allowedHostsAnnotation] === undefined) return
-      const [action, annotation] = ungranted(owner, { ...object, kind: definition.kind }, current)
       // A role in the namespace does not count, so no namespace is given here.
-      if (action === undefined || !missingPermission(authorizer, request, 'patch', namespaces, namespace)) return
+      if (!owner || !missingPermission(authorizer, request, 'patch', namespaces, namespace)) return
+      const listed = owner.metadata.annotations?.[allowedHostsAnnotation]
+      const tenants = new Tenants(authorizer, view)
+      // A user with a cluster-wide role could take the name in another namespace.
+      if (listed === undefined && tenants.mayWrite(request.context.user, resource, '')) return
+      let grants: string[] | undefined
+      const isGranted = (host: string): boolean => {
+        grants ??= listed === undefined ? hostsInUse(view, namespace) : namesIn(listed)
+        return grants.some((grant) => covers(grant, host))
+      }
+      const [action, annotation] = ungranted(owner, isGranted, { ...object, kind: definition.kind }, current)
+      if (action === undefined || (listed === undefined && !tenants.sends(request, resource))) return
       const remedy = `ask a cluster administrator to add it to the namespace's annotation ${annotation}`
       throw forbidden(definition, name, `the namespace ${namespace} may not ${action}: ${remedy}`)
     },

@@ -97,7 +97,7 @@ function judge(request: AdmissionRequest, policy: Policy, pod: CheckedPod, log: 
 }
 
 /** Pods that were there before the labels live on: only other images and more containers are judged anew. */
-function isNewToJudge({ object, current }: AdmissionRequest): boolean {
+export function isNewToJudge({ object, current }: AdmissionRequest): boolean {
   if (!current) return true
   const [spec, before] = [object, current].map((pod) => (pod as Pod).spec)
   const imagesOf = (containers: Pick<Container, 'image'>[] = []) => containers.map(({ image }) => image).join('\n')

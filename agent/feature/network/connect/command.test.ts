@@ -78,11 +78,11 @@ test('adding a user reports what the user gets beyond the role', async () => {
       .then(() => grantNotes(api.registry.view(), { user: 'bob', role, namespace: 'default' }).join())
   try {
     expect(await notes('reader', ['get'], ['pods'])).toBe('')
-    expect(await notes('writer', ['create'], ['pods'])).toContain('privileged pods')
-    const metadata = { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }
-    await client.resource(namespaces).patch('default', { metadata }, { type: 'merge' })
     expect(await notes('confined', ['create'], ['pods'])).toBe('')
-    expect(await notes('owner', ['*'], ['*'])).toContain('turn off Pod Security')
+    expect(await notes('owner', ['*'], ['*'])).toBe('')
+    const metadata = { labels: { 'pod-security.kubernetes.io/enforce': 'privileged' } }
+    await client.resource(namespaces).patch('default', { metadata }, { type: 'merge' })
+    expect(await notes('writer', ['create'], ['pods'])).toContain('privileged pods')
     const apiGroup = 'rbac.authorization.k8s.io'
     await client.resource(clusterrolebindings).create({
       metadata: { name: 'old' },

@@ -28,7 +28,7 @@ const add: Subcommand<
         'view',
       )
       .option('-n, --namespace <name>', 'grant the role only in this namespace (default: in the whole cluster)')
-      .option('--force', 'leave the namespace unrestricted, and grant even a role that amounts to root')
+      .option('--force', 'grant even a role that amounts to root')
       .option('--out <file>', 'the file to create (default: NAME.kubeconfig)')
       .option('--days <number>', 'how long the file is valid', '365')
   },

@@ -11,6 +11,7 @@ export const userSetNames = {
     'skein.local/allowed-addresses',
     'skein.local/allowed-hosts',
     'skein.local/allowed-ports',
+    'skein.local/allowed-priority-classes',
     'skein.local/autonomy',
     'skein.local/ingress-budget',
     'skein.local/ingress-destinations',

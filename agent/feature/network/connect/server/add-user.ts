@@ -1,3 +1,4 @@
+import { allowedHostsAnnotation } from '../../../../../api/admission/permissions/host-grants.ts'
 import type { LocalApi } from '../../../../../api/local/local-api.ts'
 import { isReason } from '../../../../../api/object/api-error.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
@@ -12,10 +13,10 @@ import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts
 import { rolesOf } from '../../../access/users/index.ts'
 import type { AddedProfile, addUserCall } from '../protocol/rpc.ts'
 import { addProfile } from './add-profile.ts'
-import { bindingsIn, type Grant, grantNotes } from './grant-notes.ts'
+import { bindingsIn, type Grant, grantNotes, rootNote } from './grant-notes.ts'
 import type { Needs } from './needs.ts'
 import type { Profiles } from './profiles.ts'
-import { restrictionFor } from './tenants.ts'
+import { firstHostGrants } from './tenants.ts'
 
 type UserRequest = RequestOf<typeof addUserCall>
 
@@ -74,7 +75,10 @@ export function grantRole(api: LocalApi, request: Omit<UserRequest, 'days'>, isR
   const [view, client] = [api.registry.view(), api.client('system:skein:connect')]
   const { kind, role } = resolveRole(view, request)
   const grant = { user, role, namespace }
-  const { metadata = {}, notes = [] } = force ? {} : restrictionFor(view, grant)
+  const root = force ? undefined : rootNote(view, grant)
+  if (root) throw new AdminRefusal(`nothing was added, because ${root}. To accept that, add --force`)
+  const hosts = force ? undefined : firstHostGrants(view, grant)
+  const notes: string[] = []
   // An object's name cannot contain % or /, and the user's part must not contain the separator.
   const prefix = `skein:user:${user.replace(/[%/:~]/g, (one) => `~${one.charCodeAt(0).toString(16)}`)}:`
   const bindings = (within: string | undefined) =>
@@ -93,8 +97,14 @@ export function grantRole(api: LocalApi, request: Omit<UserRequest, 'days'>, isR
       if (lost) notes.push(`${user} was revoked, so the name's earlier roles were taken away: ${lost}`)
     },
     async apply() {
-      if (metadata.labels || metadata.annotations)
+      if (hosts !== undefined) {
+        const metadata = { annotations: { [allowedHostsAnnotation]: hosts } }
         await client.resource(namespaces).patch(namespace!, { metadata }, { type: 'merge' })
+        const example = `${allowedHostsAnnotation}=${hosts && `${hosts},`}NAME`
+        notes.push(
+          `the users of ${namespace} cannot add host names: to grant one, run kubectl annotate --overwrite namespace ${namespace} '${example}'`,
+        )
+      }
       const binding = {
         apiVersion: `${apiGroup}/v1`,
         kind: namespace ? 'RoleBinding' : 'ClusterRoleBinding',

@@ -1,15 +1,27 @@
+import { violationsOf } from '../../../../../api/admission/pod-security/checks.ts'
 import { podSecurityConfiguration } from '../../../../../api/admission/pod-security/configuration.ts'
-import { policyOf, prefix } from '../../../../../api/admission/pod-security/policy.ts'
+import { policyOf } from '../../../../../api/admission/pod-security/policy.ts'
+import type { CheckedPod } from '../../../../../api/admission/pod-security/violation.ts'
+import { baseline, enforceLabel, podOf } from '../../../../../api/admission/tenant/pod-grants.ts'
 import { uncovered } from '../../../../../api/auth/policy-rule.ts'
+import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
+import { qualifiedResource } from '../../../../../api/object/status.ts'
 import type { ClusterView } from '../../../../../api/resource/definition.ts'
 import {
   clusterrolebindings,
   clusterroles,
+  cronjobs,
+  daemonsets,
+  deployments,
   namespaces,
+  pods,
   rolebindings,
   roles,
+  statefulsets,
 } from '../../../../../api/schema/generated/resources.ts'
+import type { Pod } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Role, RoleBinding } from '../../../../../api/schema/generated/types/rbac-v1.ts'
+import { isFinished } from '../../../../control/object/pod.ts'
 import { settingsNamespace } from '../../../../framework/settings.ts'
 import { rolesOf } from '../../../access/users/index.ts'
 
@@ -30,7 +42,7 @@ export function grantNotes(view: ClusterView, grant: Grant): string[] {
   )
   const kept = `${user} also has these roles from earlier bindings: ${others.join(', ')}. To take one away, delete its binding`
   const root = rootNote(view, grant)
-  return [...(others.length > 0 ? [kept] : []), ...(root ? [root.text] : [])]
+  return [...(others.length > 0 ? [kept] : []), ...(root ? [root] : [])]
 }
 
 export function permits(
@@ -48,24 +60,44 @@ export function permits(
 export const runsPods = (view: ClusterView, grant: Grant): boolean =>
   permits(view, grant, 'create', 'pods') || permits(view, grant, 'create', 'deployments', 'apps')
 
-/** How the role amounts to root although its name does not say so. `needsBaseline`: Pod Security would prevent that. */
-export function rootNote(view: ClusterView, grant: Grant): { text: string; needsBaseline?: true } | undefined {
+export const workloads: ResourceRef[] = [deployments, statefulsets, daemonsets, cronjobs]
+
+/** Names the first object of these kinds whose pods have reasons, and those reasons. */
+export function firstWorkload(
+  view: ClusterView,
+  namespace: string,
+  kinds: ResourceRef[],
+  reasonsOf: (pod: CheckedPod) => string[],
+): string | undefined {
+  for (const ref of kinds)
+    for (const object of view.list(ref, namespace)) {
+      if (ref === pods && isFinished(object as Pod)) continue
+      const reasons = reasonsOf(podOf(qualifiedResource(ref), object)!)
+      if (reasons.length > 0) return `${ref.kind} ${object.metadata.name} (${reasons.join(', ')})`
+    }
+  return undefined
+}
+
+/** A hostPort gives a pod no access to its server. */
+const hostAccessOf = (pod: CheckedPod): string[] =>
+  violationsOf(pod, baseline).flatMap(({ reason }) => (reason === 'hostPort' ? [] : reason))
+
+/** How the role amounts to root although its name does not say so. */
+export function rootNote(view: ClusterView, grant: Grant): string | undefined {
   const { user, role, namespace } = grant
   if (!runsPods(view, grant) || (namespace === undefined && role === 'cluster-admin')) return undefined
   const root = 'which gives root on the servers'
-  if (namespace === undefined) return { text: `${user} can run pods in kube-system, ${root}: limit the role with -n` }
+  if (namespace === undefined) return `${user} can run pods in kube-system, ${root}: limit the role with -n`
   if (namespace === settingsNamespace)
-    return { text: `${user} can reach the cluster's settings in kube-system, ${root}: use another namespace` }
-  if (['patch', 'update'].some((verb) => permits(view, grant, verb, 'namespaces')))
-    return {
-      text: `${user} can turn off Pod Security in ${namespace} and run privileged pods, ${root}: use the role admin instead`,
-    }
+    return `${user} can reach the cluster's settings in kube-system, ${root}: use another namespace`
   const { defaults, exemptions } = podSecurityConfiguration.in(view)
   const risk = `${user} can run privileged pods in ${namespace}, ${root}`
   if (exemptions.namespaces.includes(namespace) || exemptions.usernames.includes(user))
-    return { text: `${risk}: remove the exemption from the ConfigMap kube-system/admission-configuration` }
-  const { enforce } = policyOf(view.get(namespaces, '', namespace)?.object.metadata.labels, defaults)
-  if (enforce.level !== 'privileged') return undefined
-  const remedy = `to prevent that, run kubectl label --overwrite namespace ${namespace} ${prefix}enforce=baseline`
-  return { text: `${risk}: ${remedy}`, needsBaseline: true }
+    return `${risk}: remove the exemption from the ConfigMap kube-system/admission-configuration`
+  const labels = view.get(namespaces, '', namespace)?.object.metadata.labels
+  if (labels?.[enforceLabel] === 'privileged')
+    return `${risk}: to prevent that, run kubectl label namespace ${namespace} ${enforceLabel}-`
+  const kinds = policyOf(labels, defaults).enforce.level === 'privileged' ? [...workloads, pods] : [pods]
+  const workload = firstWorkload(view, namespace, kinds, hostAccessOf)
+  return workload && `${user} can take over the ${workload}, ${root}: move it out of ${namespace}`
 }

@@ -4,20 +4,21 @@ export const tenantIsRoot = defineRisk(
   {
     code: 'tenant-is-root',
     summary: 'A user who is no cluster administrator can become root on the servers through a role that runs pods.',
-    remedy: 'Limit the role to a namespace that enforces the Pod Security level baseline.',
+    remedy: 'Limit the role to a namespace that has no privileged workload, and is not labelled privileged.',
   },
   (subject: string, text: string) => ({ subject, text }),
 )
 
-export const tenantHostsUnlimited = defineRisk(
+export const tenantExternalIp = defineRisk(
   {
-    code: 'tenant-hosts-unlimited',
-    summary: "A namespace's users can get routes, certificates and DNS records for any unclaimed host name.",
-    remedy: "List the permitted names in the namespace's annotation skein.local/allowed-hosts.",
+    code: 'tenant-external-ip',
+    summary: "A tenant's Service receives all namespaces' traffic to an external IP that no administrator has granted.",
+    remedy:
+      "Remove the address from externalIPs, or add it to the namespace's annotation skein.local/allowed-addresses.",
   },
-  (namespace: string) => ({
-    subject: namespace,
-    text: `the users of the namespace ${namespace} can get certificates and DNS records for any unclaimed host name`,
+  (service: string, address: string) => ({
+    subject: service,
+    text: `the Service ${service} receives what pods and nodes send to ${address}, which no administrator has granted`,
   }),
 )
 

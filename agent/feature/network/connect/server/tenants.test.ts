@@ -7,6 +7,7 @@ import {
   ingresses,
   namespaces,
   rolebindings,
+  services,
 } from '../../../../../api/schema/generated/resources.ts'
 import { startTestServer, type TestServer } from '../../../../../test/kubectl/test-server.ts'
 import { grantRole } from './add-user.ts'
@@ -37,6 +38,11 @@ const privileged = podSpec({ securityContext: { privileged: true } })
 const usb = podSpec({ resources: { limits: { 'device.skein/usb-05e0-1200': '1' } } })
 const ingress = (name: string, host: string) => ({ metadata: { name }, spec: { rules: [{ host }] } })
 
+async function label(namespace: string, level: string): Promise<void> {
+  const labels = { 'pod-security.kubernetes.io/enforce': level }
+  await t.client.resource(namespaces).patch(namespace, { metadata: { labels } }, { type: 'merge' })
+}
+
 async function deploy(namespace: string, spec: ReturnType<typeof podSpec>): Promise<void> {
   const labels = { app: 'agent' }
   await t.client.resource(deployments, namespace).create({
@@ -55,7 +61,7 @@ async function create(user: string | undefined, resource: string, object: object
 
 test("a namespace's user gets neither a privileged pod nor a device", async () => {
   await t.client.resource(ingresses, 'shop').create(ingress('old', 'old.example.com'))
-  expect(await add('bob', 'shop')).toContain('now enforces Pod Security baseline')
+  expect(await add('bob', 'shop')).toContain('allowed-hosts=old.example.com,NAME')
   const pod = (spec: object) => create('bob', 'pods', { metadata: { name: 'a' }, spec })
   expect([await pod(podSpec()), await pod(privileged), await pod(usb)]).toEqual([201, 403, 403])
   expect(risks()).toEqual([])
@@ -85,26 +91,28 @@ test("a namespace's user gets routes, certificates, DNS records and tunnels only
 
 test('a role that would amount to root needs --force, and is then a risk', async () => {
   await deploy('agents', privileged)
-  await deploy('till', usb)
+  await label('till', 'privileged')
   for (const [namespace, role, reason] of [
     ['agents', 'deployer', 'Deployment agent (privileged)'],
-    ['till', 'deployer', 'device.skein/usb'],
+    ['till', 'deployer', 'can run privileged pods'],
     ['kube-system', 'deployer', "the cluster's settings"],
-    ['shop', 'cluster-admin', 'turn off Pod Security'],
     [undefined, 'deployer', 'limit the role with -n'],
   ] as const)
     expect(await add('eve', namespace, { role }).catch(String)).toMatch(new RegExp(`${RegExp.escape(reason)}.*--force`))
-  expect(await add('eve', 'agents', { force: true })).toContain('can run privileged pods')
+  expect(await add('eve', 'agents', { force: true })).toContain('can take over the Deployment agent')
   expect(risks()).toEqual(['tenant-is-root agents'])
 })
 
-test('a namespace that is not restricted shows the risks', async () => {
-  expect(await add('dan', 'old', { force: true })).toContain('can run privileged pods')
-  expect(risks()).toContain('tenant-is-root old')
-  await deploy('old', privileged)
-  const labels = { 'pod-security.kubernetes.io/enforce': 'baseline' }
-  await t.client.resource(namespaces).patch('old', { metadata: { labels } }, { type: 'merge' })
-  expect(risks()).toEqual(['tenant-is-root agents', 'tenant-hosts-unlimited old', 'pod-security-blocks-pods old'])
+test('what a namespace had before its tenants is a risk', async () => {
+  const spec = { externalIPs: ['192.0.2.1'], ports: [{ port: 80 }] }
+  await t.client.resource(services, 'old').create({ metadata: { name: 'nas' }, spec })
+  await add('dan', 'old')
+  await deploy('old', usb)
+  await label('old', 'baseline')
+  expect(risks()).toEqual(['tenant-is-root agents', 'tenant-external-ip old/nas', 'pod-security-blocks-pods old'])
+  const annotations = { 'skein.local/allowed-addresses': '192.0.2.1' }
+  await t.client.resource(namespaces).patch('old', { metadata: { annotations } }, { type: 'merge' })
+  expect(risks()).not.toContain('tenant-external-ip old/nas')
 })
 
 test('a revoked name that is added again has only its new role', async () => {
