@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pod } from '../../api/schema/generated/types/core-v1.ts'
 import { makeImages } from '../../test/fixtures/images/make.ts'
 import { cgroupPath, podCgroups } from '../../test/lab/cgroups.ts'
-import { until } from '../../test/lab/until.ts'
+import { until, untilEqual } from '../../test/lab/until.ts'
 import { Random } from '../../test/random/random.ts'
 import { connectRuntime, containerdHeaders, type RuntimeConnection, runtimeMessage } from './runtime/connection.ts'
 import { ContainerState, PodSandboxState } from './runtime/generated/cri/api_pb.ts'
@@ -164,6 +164,36 @@ testInNamespace(
       expect((await running()).map(({ id }) => id)).toEqual(expect.arrayContaining(before))
       await agent.kill()
       await agent.start()
+    })
+
+    test('a container that exits while containerd is down keeps its exit code', async () => {
+      const codes = { succeeds: 0, fails: 7 }
+      for (const [name, code] of Object.entries(codes)) {
+        const pod = busyboxPod(name, ['sh', '-c', `trap 'exit ${code}' USR1; while true; do sleep 0.1; done`])
+        await agent.ask({ do: 'create', pod: { ...pod, spec: { ...pod.spec!, restartPolicy: 'Never' } } })
+      }
+      const added = async () => (await running()).filter(({ labels }) => labels['io.kubernetes.pod.name']! in codes)
+      await until('both pods run', async () => (await added()).length === 4)
+      const pids: number[] = []
+      for (const { id } of await added())
+        pids.push((await connection.tasks.get({ containerId: id }, { headers: containerdHeaders })).process!.pid)
+      await agent.kill()
+      process.kill(agent.containerd, 'SIGKILL')
+      await until('the containers have exited', () => {
+        const left = pids.filter((pid) => existsSync(`/proc/${pid}`))
+        Bun.spawnSync(['kill', '-USR1', ...left.map(String)])
+        return left.length === 0
+      })
+      await agent.start()
+      await untilEqual('the exit codes', async () => {
+        const all = await agent.ask<Pod[]>({ do: 'list' })
+        return Object.keys(codes).map((name) => {
+          const { phase, containerStatuses } = all.find(({ metadata }) => metadata!.name === name)!.status!
+          return `${phase} ${containerStatuses?.[0]?.state?.terminated?.exitCode}`
+        })
+      }, ['Succeeded 0', 'Failed 7'])
+      for (const name of Object.keys(codes)) await agent.ask({ do: 'delete', name, graceSeconds: 1 })
+      await until('both are gone', async () => (await agent.ask<Pod[]>({ do: 'list' })).length === 2)
     })
 
     test('a reboot: pods start again in new sandboxes, and no address stays taken', async () => {

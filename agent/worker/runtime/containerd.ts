@@ -23,6 +23,7 @@ import { connectRuntime, type RuntimeConnection, runtimeMessage } from './connec
 import { allRedirectsSetting, containerdConfiguration, maxTasksOfShim } from './containerd-configuration.ts'
 import type { RuntimeHandler } from './flags.ts'
 import type { HostCapabilities } from './host-capabilities.ts'
+import { type RuntimePaths, recordExits } from './missed-exits.ts'
 import { pacedEnvironment, pacingProxyOf, pullEnvironment, pullSettingsHash } from './registry-settings.ts'
 import { runtimeCommandLine, runtimeProcesses } from './runtime-processes.ts'
 
@@ -115,6 +116,15 @@ export class Containerd {
     this.#configFile = this.#nextConfigFile = this.#writeConfiguration(this.#allowsAllRedirects)
   }
 
+  get #paths(): RuntimePaths {
+    const { dataDirectory, stateDirectory } = this.#options
+    return {
+      root: join(dataDirectory, 'containerd'),
+      state: join(stateDirectory, 'containerd'),
+      socket: this.socketPath,
+    }
+  }
+
   #configFiles(): string[] {
     const { dataDirectory } = this.#options
     return readdirSync(dataDirectory)
@@ -128,9 +138,7 @@ export class Containerd {
     const { payload, dataDirectory, stateDirectory, registries, cniConfiguration } = options
     const text = containerdConfiguration(
       {
-        root: join(dataDirectory, 'containerd'),
-        state: join(stateDirectory, 'containerd'),
-        socket: this.socketPath,
+        ...this.#paths,
         runcRoot: join(stateDirectory, 'runc'),
         registries,
         cniConfiguration,
@@ -261,6 +269,7 @@ export class Containerd {
     const { payload, log, clock, checks } = this.#options
     signal?.throwIfAborted()
     await checks?.beforeLaunch()
+    using _recording = recordExits(this.#paths, log)
     const startedMs = clock.monotonicMs()
     const logFd = openSync(this.#logFile, 'a', 0o600)
     const logOffset = statSync(this.#logFile).size

@@ -8,6 +8,7 @@ import {
   type PodSandbox,
   PodSandboxState,
 } from './generated/cri/api_pb.ts'
+import { withRecordedExit } from './missed-exits.ts'
 
 /** Labels of sandboxes and containers, as the kubelet's: other tools know them too. */
 export const podLabels = {
@@ -146,7 +147,7 @@ async function readSandbox(
 }
 
 async function readContainer(
-  { runtime }: RuntimeConnection,
+  { runtime, socketPath }: RuntimeConnection,
   { id, podSandboxId, state: listed }: Container,
   known: KnownPodState,
 ): Promise<ContainerState | undefined> {
@@ -155,7 +156,7 @@ async function readContainer(
   try {
     const { status } = await runtime.containerStatus({ containerId: id }, { timeoutMs: callTimeoutMs })
     if (!status) return undefined
-    const state = containerState(status, podSandboxId)
+    const state = withRecordedExit(socketPath, containerState(status, podSandboxId))
     state.askedImage ??= before?.askedImage
     known.containers.set(id, state)
     return state
