@@ -49,6 +49,7 @@ test("a container's crash and the agent's stops are known after the pod and its 
 
   await until('the log is found', async () => (await logs()).stdout.includes('bad row 17'))
   await till.end('SIGKILL')
+  expect(await logs()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('till did not answer') })
   await till.start()
   await until('the kill is known', async () => (await hub.ask('why', 'node/till')).includes('The agent was killed'))
   await till.ready()

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, statfs, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Namespace, Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../mesh/clock/clock.ts'
 import { Semaphore } from '../../../mesh/concurrency/semaphore.ts'
@@ -11,7 +11,8 @@ import { type Amount, type DiskSpace, shortage } from '../disk-space/policy.ts'
 import type { Threshold } from '../model/eviction-thresholds.ts'
 import { writeBlocks } from './blocks.ts'
 import { diskBytesOf, type KeptFile, keptName, partialSuffix, readPodFolder, recordName } from './kept-directory.ts'
-import { describeLogFile, openLogFile } from './log-file.ts'
+import { describeLogFile, type LogFile, openLogFile } from './log-file.ts'
+import { type LogGap, LostLogs } from './lost-logs.ts'
 import { type PodRecord, podRecordOf } from './pod-record.ts'
 import { excessFiles, filesToFree, retentionMs, shareOfDisk } from './retention.ts'
 
@@ -41,12 +42,14 @@ export class KeptLogs implements SpaceHolder {
   readonly #files = new Map<string, KeptFile>()
   /** Log rotation takes at most one place, so pods can be deleted during a flood. */
   readonly #writers = new Semaphore(2)
+  readonly #lost: LostLogs
   #loaded: Promise<void> = Promise.resolve()
 
   constructor(options: KeptLogsOptions) {
     this.#options = options
     mkdirSync(options.directory, { recursive: true, mode: 0o700 })
     this.#directory = new OwnDirectory(options.directory)
+    this.#lost = new LostLogs(join(dirname(options.directory), 'lost-logs.json'))
   }
 
   /** Reads the directory in the background. @param presentUids the pods that still have a log directory */
@@ -55,6 +58,7 @@ export class KeptLogs implements SpaceHolder {
   }
 
   async #load(presentUids: Promise<{ has(uid: string): boolean }>): Promise<void> {
+    await this.#lost.load().catch(this.#failed)
     const present = await presentUids
     for (const uid of await readdir(this.#directory.path)) {
       // Without its record, nobody could find a pod's files.
@@ -109,19 +113,33 @@ export class KeptLogs implements SpaceHolder {
     return [...this.#files.values()]
   }
 
+  /** The logs that were deleted early, or were not kept. */
+  get gaps(): LogGap[] {
+    return this.#lost.gaps
+  }
+
   /** Copies a log file that nothing writes to any more. Keeps nothing while the disk is nearly full. */
   async keep(podUid: string, path: string): Promise<void> {
     const pod = await this.recordOf(podUid)
     if (pod) await this.#writers.run(() => this.#keep(podUid, pod, path)).catch(this.#failed)
   }
 
+  /** Records that a log file is about to be deleted without a copy. Never rejects. */
+  async noteLoss(podUid: string, path: string): Promise<void> {
+    const pod = await this.recordOf(podUid)
+    await using handle = await openLogFile(path).catch(() => undefined)
+    const file = pod && handle && (await describeLogFile(handle, path, podUid, pod).catch(this.#failed))
+    if (file) await this.#lose(file)
+  }
+
   async #keep(podUid: string, pod: PodRecord, source: string): Promise<void> {
-    const disk = await this.#diskSpace()
-    const { bytes, inodes } = shortage(disk, this.#options.thresholds)
-    if (bytes > 0 || inodes > 0) return
     await using handle = await openLogFile(source)
     const file = await describeLogFile(handle, source, podUid, pod)
     if (!file) return
+    const disk = await this.#diskSpace()
+    const { bytes, inodes } = shortage(disk, this.#options.thresholds)
+    if (bytes > 0 || inodes > 0) return this.#lose(file)
+    if (file.sizeBytes > maxFileBytes) await this.#lose(file)
     const path = join(this.#folderOf(podUid), keptName(file))
     const partial = path + partialSuffix
     try {
@@ -131,20 +149,23 @@ export class KeptLogs implements SpaceHolder {
       this.#files.set(path, { ...file, ...stored, podUid, path, isCompressed: true })
     } catch (error) {
       await rm(partial, { force: true })
+      await this.#lose(file)
       throw error
     }
-    await this.#delete(excessFiles(await this.list(), shareOfDisk(disk.blocks * disk.bsize)))
+    await this.#purge(excessFiles(await this.list(), shareOfDisk(disk.blocks * disk.bsize)))
   }
 
   /** Deletes kept logs until that many bytes are free or none are left, fairly among namespaces. Returns the freed bytes. */
   async free(bytes: number): Promise<number> {
-    return await this.#delete(filesToFree(await this.list(), bytes))
+    return await this.#purge(filesToFree(await this.list(), bytes))
   }
 
   /** Deletes what has expired. Never rejects. */
   async maintain(): Promise<void> {
     const oldestMs = Date.now() - retentionMs
     await this.#delete([...this.#files.values().filter(({ keptMs }) => keptMs < oldestMs)]).catch(this.#failed)
+    this.#lost.expire(oldestMs)
+    await this.#saveGaps()
   }
 
   get directory(): string {
@@ -156,10 +177,29 @@ export class KeptLogs implements SpaceHolder {
     const remove = async (missing: Amount): Promise<Amount> => {
       const count = this.#files.size
       let bytes = await this.free(missing.bytes)
-      bytes += await this.#delete(filesToFree(await this.list(), missing.inodes, () => 1))
+      bytes += await this.#purge(filesToFree(await this.list(), missing.inodes, () => 1))
       return { bytes, inodes: Math.max(0, count - this.#files.size) }
     }
     return this.#files.size > 0 ? [{ sizeBytes, remove }] : []
+  }
+
+  async #lose(file: LogFile): Promise<void> {
+    this.#lost.add(file)
+    await this.#saveGaps()
+  }
+
+  /** On a full disk, `maintain` tries again. */
+  async #saveGaps(): Promise<void> {
+    await this.#loaded
+    await this.#lost.save().catch(() => {})
+  }
+
+  /** Deletes files that have not expired. */
+  async #purge(files: readonly KeptFile[]): Promise<number> {
+    for (const file of files) this.#lost.add(file)
+    const bytes = await this.#delete(files)
+    await this.#saveGaps()
+    return bytes
   }
 
   async #delete(files: readonly KeptFile[]): Promise<number> {

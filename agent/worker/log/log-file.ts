@@ -2,6 +2,7 @@
 import { constants, type FileHandle, open } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { timeUsAt } from './log-line.ts'
+import type { LogGap } from './lost-logs.ts'
 import type { PodRecord } from './pod-record.ts'
 
 export interface LogFile {
@@ -21,8 +22,8 @@ export interface LogFile {
   sizeBytes: number
 }
 
-/** Lists the log files of the selected pods. A file that is just being kept may be listed twice. */
-export type ListLogFiles = (selects: (pod: PodRecord) => boolean) => Promise<LogFile[]>
+/** Lists the log files of the selected pods, and what they have lost. A file that is just being kept may be listed twice. */
+export type ListLogFiles = (selects: (pod: PodRecord) => boolean) => Promise<{ files: LogFile[]; gaps: LogGap[] }>
 
 /** The coarsest resolution of file modification times. */
 const fileTimeMs = 2000

@@ -1,5 +1,5 @@
 import { statfsSync, statSync } from 'node:fs'
-import { mkdir, rename, rm } from 'node:fs/promises'
+import { mkdir, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { msUntilNextTick } from '../../../mesh/clock/interval-boundary.ts'
@@ -155,7 +155,7 @@ export class LogRotation {
     }
     for (const { path, id, pod, isCurrent } of logsToTrim(files, neededBytes).reverse()) {
       this.#trimmed = { pod, directory: dirname(dirname(dirname(path))), atMs: performance.now() }
-      await rm(path, { force: true })
+      await this.#logs.discard(path)
       if (isCurrent) await this.#reopen(id, path)
     }
   }

@@ -197,12 +197,19 @@ export class PodLogs {
       if (pod && selects(pod)) files.push(...(await presentFiles(join(this.#own.path, name), uid, pod)))
     }
     // A file is kept before it is deleted, so in this order none is missed.
-    return files.concat((await this.kept?.list())?.filter(({ pod }) => selects(pod)) ?? [])
+    const kept = (await this.kept?.list())?.filter(({ pod }) => selects(pod)) ?? []
+    return { files: files.concat(kept), gaps: this.kept?.gaps.filter(({ pod }) => selects(pod)) ?? [] }
   }
 
   /** Deletes a log file that nothing writes to any more, and keeps a copy. */
   async retire(file: string): Promise<void> {
     await this.kept?.keep(uidOfFolder(basename(dirname(dirname(file)))), file)
+    await rm(file, { force: true })
+  }
+
+  /** Deletes a log file without a copy, to free space. */
+  async discard(file: string): Promise<void> {
+    await this.kept?.noteLoss(uidOfFolder(basename(dirname(dirname(file)))), file)
     await rm(file, { force: true })
   }
 

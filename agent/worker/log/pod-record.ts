@@ -14,8 +14,10 @@ const fields = {
 
 export type PodRecord = ObjectOf<typeof fields>
 
+export const podRecordField = field.object(fields)
+
 /** Throws if the text is damaged. */
-export const parsePodRecord = (text: string): PodRecord => field.object(fields)(JSON.parse(text), '')
+export const parsePodRecord = (text: string): PodRecord => podRecordField(JSON.parse(text), '')
 
 /** Undefined if the pod belongs to an earlier namespace of that name, which a node that was away may still be running. */
 export function podRecordOf(pod: Pod, namespace: Namespace, nowMs: number): PodRecord | undefined {

@@ -39,7 +39,9 @@ export const step: Step = {
       const isDisturbed = wasFull || !machine.isOn || machine.server.pid !== pid || round.isRestored
       const isMember = (await admin.members())?.includes(machine.name)
       const isExplained = stdout.includes(`/${name} ${name}`) || text.includes(`${machine.name} `)
-      if (ok && isMember && !isDisturbed && !isExplained)
+      // The exit status is 1 if any node is missing.
+      const hasSearched = ok || text.includes(' missing')
+      if (hasSearched && isMember && !isDisturbed && !isExplained)
         round.wrongOutcomes.push(
           `skein logs has neither the line of the deleted pod ${name}, nor names ${machine.name}`,
         )

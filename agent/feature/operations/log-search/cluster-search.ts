@@ -1,7 +1,14 @@
 import { within } from '../../../../mesh/clock/deadline.ts'
 import { Signal } from '../../../../mesh/concurrency/signal.ts'
 import { NewestLines } from './newest-lines.ts'
-import { failureNotice, noLogsNotice, reconnectedNotice, skippedNotice, summaryNotices } from './notices.ts'
+import {
+  failureNotice,
+  noLogsNotice,
+  purgedNotice,
+  reconnectedNotice,
+  skippedNotice,
+  summaryNotices,
+} from './notices.ts'
 import { heartbeatMs, type NodeItem, type ScanSummary, scanLimitMs } from './peer-rpc.ts'
 import type { Query } from './query.ts'
 import { type LogBatch, type LogLine, maxTailLines, type Notice } from './shared/results.ts'
@@ -33,6 +40,8 @@ export class ClusterSearch {
   readonly #awaited = new Set<string>()
   readonly #past: NewestLines<LogLine>
   #hasLogs = false
+  /** By node: the time until which its first result may lack lines. */
+  readonly #purged = new Map<string, number>()
   /** The followed lines that wait for the reader. A slow reader loses the oldest. */
   #waiting = new NewestLines<LogLine>(maxTailLines)
   /** By reason and node, so that they cannot pile up behind a slow reader. */
@@ -57,8 +66,10 @@ export class ClusterSearch {
       for (const node of this.nodes.names()) this.#awaited.add(node)
       this.#askIdleNodes()
       while (this.#awaited.size > 0 && !signal.aborted) await this.#changed.next()
-      if (!this.#hasLogs) this.#note(noLogsNotice(this.query))
+      if (!this.#hasLogs && this.#purged.size === 0) this.#note(noLogsNotice(this.query))
       const lines = this.#past.take()
+      for (const [node, untilUs] of this.query.tail > 0 ? this.#purged : [])
+        if (untilUs > (this.#past.cutoffUs ?? 0)) this.#note(purgedNotice(node, untilUs))
       yield { lines, notices: this.#takeNotices(), earlierUntilUs: this.#past.cutoffUs }
       if (this.query.follow) yield* this.#follow(signal)
     } finally {
@@ -139,6 +150,7 @@ export class ClusterSearch {
     for (const notice of summaryNotices(node, summary)) this.#note(notice)
     if (!this.#awaited.delete(node)) return
     this.#hasLogs ||= summary.hasLogs
+    if (summary.purgedUntilUs !== undefined) this.#purged.set(node, summary.purgedUntilUs)
     if (summary.cutoffUs !== undefined) this.#past.cutAt(summary.cutoffUs)
   }
 

@@ -3,7 +3,15 @@ import { declareDataDirectory, nodeItems, type RunningNodeFlags } from '../../..
 import { parseTime, timeForms } from '../../../framework/command/time.ts'
 import { type CommandContext, CommandError, type CommandModule, usageStatus } from '../../../framework/command.ts'
 import { logSearchCall } from './rpc.ts'
-import { defaultTailLines, type LogBatch, type LogLine, maxTailLines, sourceText, timeText } from './shared/results.ts'
+import {
+  defaultTailLines,
+  type LogBatch,
+  type LogLine,
+  maxTailLines,
+  reportsGap,
+  sourceText,
+  timeText,
+} from './shared/results.ts'
 
 interface Flags extends RunningNodeFlags {
   namespace?: string
@@ -18,7 +26,7 @@ interface Flags extends RunningNodeFlags {
 export const command: CommandModule<Flags> = {
   description:
     'Prints the newest matching lines of all nodes, oldest first, including those of pods that were deleted in the last seven days. ' +
-    'Warnings name the nodes whose lines are missing.',
+    'Warnings name the nodes whose lines are missing, and the exit status is then 1.',
   examples: {
     'skein logs deployment/web -n shop --since 2h --grep timeout': 'Find timeouts, also from before the last rollout.',
     'skein logs -n shop --follow --tail 0': "Follow all of a namespace's pods, including those that start later.",
@@ -43,12 +51,14 @@ export const command: CommandModule<Flags> = {
     const [sinceUs, untilUs] = [timeUsOf('--since', flags.since), timeUsOf('--until', flags.until)]
     const namespace = flags.namespace ?? (await flags.remote?.connection())?.namespace ?? 'default'
     const request = { namespace, workload, container, text, sinceUs, untilUs, tail, follow }
+    let hasGap = false
     for await (const batch of nodeItems(flags, logSearchCall, request)) {
       const isRead = await printLines(batch.lines.map(context.output === 'json' ? jsonLine : textLine))
       if (!isRead) break
       printNotices(tail === 0 ? { ...batch, earlierUntilUs: undefined } : batch, context)
+      hasGap ||= batch.notices.some(reportsGap)
     }
-    return 0
+    return hasGap ? 1 : 0
   },
 }
 

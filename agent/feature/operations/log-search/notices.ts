@@ -4,7 +4,7 @@ import { printable } from '../../../../mesh/logger/printable.ts'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import { type ScanSummary, scanLimitMs } from './peer-rpc.ts'
 import type { Query } from './query.ts'
-import type { Notice } from './shared/results.ts'
+import { type Notice, timeText } from './shared/results.ts'
 
 export function failureNotice(node: string, error: Error): Notice {
   if (error instanceof UnknownPurposeError) {
@@ -25,6 +25,12 @@ export const skippedNotice = (node?: string): Notice => ({
   reason: 'skipped',
   node,
   text: `lines${node ? ` of ${node}` : ''} were skipped, because they were written faster than they were read`,
+})
+
+export const purgedNotice = (node: string, untilUs: number): Notice => ({
+  reason: 'purged',
+  node,
+  text: `${node} has deleted logs to free disk space, so lines before ${timeText(untilUs)} may be missing`,
 })
 
 export function summaryNotices(node: string, { isTimedOut, damagedFiles }: ScanSummary): Notice[] {

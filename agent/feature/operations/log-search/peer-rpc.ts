@@ -24,6 +24,8 @@ const summaryFields = {
   cutoffUs: field.optional(time),
   isTimedOut: field.boolean,
   damagedFiles: field.number,
+  /** Lines up to this time were deleted before they expired. */
+  purgedUntilUs: field.optional(time),
 }
 
 /** The node that asks adds the name of the node, so that no node can speak for another. */

@@ -49,6 +49,7 @@ function normalized(workload: string): string {
 
 export function selectsPod({ namespaceUid, workload }: Query, pod: PodRecord): boolean {
   if (pod.namespaceUid !== namespaceUid) return false
-  if (workload === undefined) return true
+  // A gap in the logs of a whole namespace has no pod's name.
+  if (workload === undefined || pod.name === '') return true
   return [`pod/${pod.name}`, ...pod.workloads].some((one) => one === workload || one.endsWith(`/${workload}`))
 }

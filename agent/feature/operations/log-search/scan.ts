@@ -1,6 +1,7 @@
 import { type Block, blockBytes, blocksFromEnd, readBufferBytes } from '../../../worker/log/blocks.ts'
 import { firstTimeUs, type ListLogFiles, type LogFile, openLogFile } from '../../../worker/log/log-file.ts'
 import { parseLogLine, timeUsAt } from '../../../worker/log/log-line.ts'
+import type { LogGap } from '../../../worker/log/lost-logs.ts'
 import { NewestLines } from './newest-lines.ts'
 import type { NodeLine, ScanSummary } from './peer-rpc.ts'
 import { type Query, selectsPod } from './query.ts'
@@ -36,7 +37,8 @@ export class Scan {
   async run(listFiles: ListLogFiles): Promise<{ lines: NodeLine[]; summary: ScanSummary }> {
     const { query, positions } = this
     for (let listing = 1, hasMoved = true; hasMoved; listing++) {
-      const ofPods = await listFiles((pod) => selectsPod(query, pod))
+      const { files: ofPods, gaps } = await listFiles((pod) => selectsPod(query, pod))
+      for (const gap of gaps) this.#noteGap(gap)
       const files = ofPods.filter(({ container }) => (query.container ?? container) === container)
       this.#summary.hasLogs ||= files.length > 0
       const ids = new Set(files.map(({ id }) => id))
@@ -50,6 +52,13 @@ export class Scan {
     }
     const lines = this.#found.take()
     return { lines, summary: { ...this.#summary, cutoffUs: this.#found.cutoffUs } }
+  }
+
+  #noteGap({ container, firstUs, lastUs }: LogGap): void {
+    const isSelected = container === '' || (this.query.container ?? container) === container
+    if (!isSelected || lastUs < (this.query.sinceUs ?? 0) || this.#isTooNew(firstUs)) return
+    const untilUs = Math.min(lastUs, this.query.untilUs ?? lastUs)
+    this.#summary.purgedUntilUs = Math.max(this.#summary.purgedUntilUs ?? 0, untilUs)
   }
 
   /** Returns the file's new position, or undefined if the file was rotated, kept or deleted since it was listed. */

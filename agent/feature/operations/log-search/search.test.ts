@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { UnknownPurposeError } from '../../../../mesh/tunnel/refusal.ts'
 import type { ListLogFiles } from '../../../worker/log/log-file.ts'
+import { LostLogs } from '../../../worker/log/lost-logs.ts'
 import { ClusterSearch } from './cluster-search.ts'
 import { searchNode } from './node-search.ts'
-import { type Query, queryOf } from './query.ts'
+import { type Query, queryOf, selectsPod } from './query.ts'
 import type { LogRequest } from './rpc.ts'
 import { type Positions, Scan } from './scan.ts'
-import { type LogBatch, timeText } from './shared/results.ts'
+import { type LogBatch, reportsGap, timeText } from './shared/results.ts'
 import { LogNode, webPod } from './test/log-node.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'skein-log-search-'))
@@ -165,4 +166,51 @@ test('following finds a later pod, and reports a flood instead of buffering it',
   while (!isSkipReported()) received.push((await followed.next()).value)
   expect(received.flatMap(textsOf)).toEqual(flood.slice(1000).map(([, text]) => text))
   await followed.return(undefined)
+})
+
+test('a search reports the logs that were purged or not kept, if it would have shown them', async () => {
+  const directory = mkdtempSync(join(root, 'node-'))
+  const before = new LogNode(directory)
+  const nowUs = Date.now() * 1000
+  for (const name of ['purged', 'not-kept']) {
+    before.write(webPod(name), [[nowUs, 'gone']])
+    await before.logs.remove(`uid-${name}`)
+    await before.kept.free(1)
+    before.disk.bavail = 0
+  }
+  await before.logs.discard(before.write(webPod('trimmed'), [[nowUs, 'gone']]))
+  const a = new LogNode(directory)
+  a.write(
+    webPod('later'),
+    [1, 2, 3].map((hours) => [nowUs + hours * 3600e6, 'there'] as const),
+  )
+  const reasons = async (request: Partial<LogRequest>) =>
+    (await search({ a }, query(request))).notices.filter(reportsGap).map(({ reason, node }) => `${reason} ${node}`)
+  for (const workload of ['pod/purged', 'pod/not-kept', 'pod/trimmed', 'deploy/web'])
+    expect(await reasons({ workload })).toEqual(['purged a'])
+  for (const request of [
+    { workload: 'pod/later' },
+    { container: 'other' },
+    { untilUs: nowUs - 1 },
+    { sinceUs: nowUs + 60e6 },
+    { tail: 1 },
+  ])
+    expect(await reasons(request)).toEqual([])
+})
+
+test('the stored format of the first release with lost logs opens', async () => {
+  const directory = mkdtempSync(join(root, 'node-'))
+  cpSync(join(import.meta.dir, '../../../../test/fixtures/lost-logs-1.json'), join(directory, 'lost-logs.json'))
+  const { notices } = await search({ a: new LogNode(directory) }, query({ workload: 'deploy/web' }))
+  expect(notices).toMatchObject([{ reason: 'purged', text: expect.stringContaining('before 2026-12-01T01:00:00') }])
+})
+
+test('the gaps of very many pods are reported for their whole namespace', async () => {
+  const lost = new LostLogs('unused')
+  const pod = { namespace: 'shop', namespaceUid: 'uid-shop', workloads: [] }
+  for (let index = 0; index < 1500; index++)
+    lost.add({ pod: { ...pod, name: `job-${index}` }, container: 'main', firstUs: index, lastUs: index })
+  expect(lost.gaps).toHaveLength(1000)
+  const ofFirst = lost.gaps.filter((gap) => selectsPod(query({ workload: 'job-0' }), gap.pod))
+  expect(ofFirst).toMatchObject([{ firstUs: 0, lastUs: 500 }])
 })

@@ -29,7 +29,7 @@ interface Needs {
 
 export async function start(node: Needs): Promise<Started<{ serveLogs(listFiles: ListLogFiles): void }>> {
   const { options, mesh, cluster, assignment, localApi } = node
-  let listFiles: ListLogFiles | undefined = options.disablesWorker ? async () => [] : undefined
+  let listFiles: ListLogFiles | undefined = options.disablesWorker ? async () => ({ files: [], gaps: [] }) : undefined
   async function* searchHere(query: Query, signal: AbortSignal): AsyncGenerator<NodeItem[]> {
     if (!listFiles) throw new Error('its container runtime has not started')
     yield* (await import('./node-search.ts')).searchNode(listFiles, query, signal)

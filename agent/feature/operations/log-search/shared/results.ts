@@ -17,10 +17,13 @@ export interface LogLine {
 
 /** Something that the lines alone do not show, such as why they may be incomplete. */
 export interface Notice {
-  reason: 'unreachable' | 'older-release' | 'reconnected' | 'time-limit' | 'skipped' | 'damaged' | 'no-logs'
+  reason: 'unreachable' | 'older-release' | 'reconnected' | 'time-limit' | 'skipped' | 'damaged' | 'purged' | 'no-logs'
   node?: string
   text: string
 }
+
+/** Whether the search has left out lines that it was asked for. */
+export const reportsGap = ({ reason }: Notice): boolean => reason !== 'no-logs' && reason !== 'reconnected'
 
 export interface LogBatch {
   /** The oldest first. */
