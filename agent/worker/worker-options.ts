@@ -67,6 +67,8 @@ export interface WorkerOptions extends LabelsAndTaints {
   branch?: BranchState
   podGates?: PodGates
   nodeName: string
+  /** Distinguishes this server from an earlier one of the same name. */
+  nodeKey?: string
   /** Kept over reboots: images, volumes, container logs. */
   dataDirectory: string
   /** Sockets and the state of running containers; must be empty after a reboot. Default /run/skein-HASH. */

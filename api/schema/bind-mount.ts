@@ -3,6 +3,8 @@
  * it is reserved for a name that no PVC can have. A tenant can therefore neither claim it nor share its backups' name.
  */
 export const bindMountAnnotation = 'skein.local/bind-mount'
+/** On these PVs, and on all other objects of the project. */
+export const composeProjectLabel = 'skein.local/compose-project'
 export const bindMountPrefix = 'bind..'
 /** On the record of another project's volume: the name of the PV whose directory it is. */
 export const sharedVolumeAnnotation = 'skein.local/shared-volume'
@@ -36,4 +38,11 @@ export function bindMountCoverage(volume: Volume): 'included' | 'excluded' | 'un
   const [kind, choice] = [bindMountKindOf(volume), volume.metadata?.annotations?.['skein.local/backup']]
   if (choice === 'false') return 'excluded'
   return kind === 'project' || (kind === 'outside' && choice === 'true') ? 'included' : 'uncovered'
+}
+
+/** The key of the node that has last backed up or restored the directory. Undefined if backups do not include it, or it has none. */
+export function backupHolderOf(volume: Volume): string | undefined {
+  const { annotations } = volume.metadata ?? {}
+  const hasBackup = bindMountCoverage(volume) === 'included' && annotations!['skein.local/last-backup']
+  return hasBackup ? annotations!['skein.local/backup-holder'] : undefined
 }

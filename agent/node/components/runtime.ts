@@ -63,6 +63,7 @@ export async function start(
     ...workerOptions({ ...node, clock: mesh.clock }),
     client,
     isEdge: node.role === 'edge',
+    nodeKey: mesh.links.self,
     isEligibleNode,
     lanAddress: hostIp === 'lan' ? lan : undefined,
     fallbackExternalIp: hostIp === 'auto' && node.role !== 'edge' ? lan : undefined,

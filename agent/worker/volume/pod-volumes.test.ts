@@ -63,7 +63,7 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
     const open = () => {
       const tokens = new ServiceAccountTokens(client, systemClock)
       const kubelet = new KubeletDirectory(link, undefined)
-      const node = { nodeName: 'one', events: { record() {} }, clock: systemClock, log: silentLogger }
+      const node = { nodeName: 'one', nodeKey: 'new', events: { record() {} }, clock: systemClock, log: silentLogger }
       volumes = new PodVolumes({ directory: join(link, 'pods'), client, tokens, kubelet, runningPods, ...node })
     }
 
@@ -359,6 +359,38 @@ if (process.env.SKEIN_MOUNT_NAMESPACE !== '1') {
       mkdirSync(path)
       expect((await prepare(pod)).get('v')!.path).toBe(path)
       await volumes.release('missing')
+    })
+
+    test('a Compose service waits for a bind mount that an earlier server of this name has backed up', async () => {
+      const path = join(disk, 'project-data')
+      const labels = { 'skein.local/compose-project': 'default' }
+      const annotations = { 'skein.local/bind-mount': 'project', 'skein.local/last-backup': '2030-01-01T00:00:00Z' }
+      const claim = {
+        metadata: { namespace: 'default', name: 'bind..data' },
+        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+      }
+      const records = client.resource(persistentvolumes)
+      await records.create({
+        metadata: { name: 'bind', labels, annotations },
+        spec: volumeFor(claim, 'one', path, 'Retain').spec,
+      })
+      const setHolder = (key: string) =>
+        records.patch('bind', { metadata: { annotations: { 'skein.local/backup-holder': key } } }, { type: 'merge' })
+      const mount = (hostPath: string) => {
+        const pod = podWith('service', { name: 'v', hostPath: { path: hostPath } })
+        return prepare({ ...pod, metadata: { ...pod.metadata, labels } }).then(() => 'mounted', String)
+      }
+      await setHolder('former')
+      for (const one of [path, join(path, 'below')]) expect(await mount(one)).toContain('restore default/bind..data')
+      expect(existsSync(path)).toBe(false)
+      mkdirSync(path)
+      expect(await mount(path)).toContain('has no data on this server')
+      writeFileSync(join(path, 'copied-by-hand'), '')
+      expect(await mount(path)).toBe('mounted')
+      rmSync(path, { recursive: true })
+      await setHolder('new')
+      expect(await mount(path)).toBe('mounted')
+      await volumes.release('service')
     })
 
     test('a claim does not get a volume that is bound to another', async () => {

@@ -27,6 +27,7 @@ import { openTmpfsDirectory } from './filesystem/tmpfs.ts'
 import { hostPathVolume, prepareHostPath } from './host-path.ts'
 import { LocalDevices, localDeviceFolder } from './local-device/local-device.ts'
 import { missingFolderAdvice } from './local-path/warnings.ts'
+import { assertBindMountNotLost } from './lost-bind-mount.ts'
 import { mountNfs, nfsFolder } from './nfs.ts'
 import { dataFiles, downwardFiles, VolumeContentError } from './projected/content.ts'
 import { checkContentSize, VolumeSources } from './projected/content-size.ts'
@@ -41,6 +42,7 @@ export interface PodVolumesOptions extends DriverOptions {
   images?: ImageMounts
   /** The pods that have a running container and are not terminating. */
   runningPods?(): Pod[]
+  nodeKey?: string
 }
 
 /** The folder in a pod's folder that has a mount for each image volume. */
@@ -148,7 +150,10 @@ export class PodVolumes {
       const spec = { csi: { driver: volumeDriver, volumeHandle: served } }
       return this.drivers.replicated.mount(pod.metadata!.uid!, { metadata: { name: served }, spec }, false)
     }
-    if (volume.hostPath) return hostPathVolume(volume.hostPath, this.#options.kubelet)
+    if (volume.hostPath) {
+      await assertBindMountNotLost(this.#options, pod, volume.hostPath.path)
+      return hostPathVolume(volume.hostPath, this.#options.kubelet)
+    }
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#claimPath(pod, volume)
     if (volume.csi?.driver === volumeDriver) throw new Error('this driver has no inline volumes: use a PVC')
     if (volume.csi) return (await this.drivers.csi()).volumes.mountInline(pod, volume.name, volume.csi)

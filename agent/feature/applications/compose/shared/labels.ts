@@ -1,2 +1,2 @@
-export const projectLabel = 'skein.local/compose-project'
+export { composeProjectLabel as projectLabel } from '../../../../../api/schema/bind-mount.ts'
 export const serviceLabel = 'skein.local/compose-service'
