@@ -1,6 +1,7 @@
 import { constants, type Stats } from 'node:fs'
 import { type FileHandle, lstat, open, opendir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { atPath } from '../../../../mesh/file/long-path.ts'
 import { pathOf } from './open-beneath.ts'
 
 const blockBytes = 512
@@ -54,7 +55,8 @@ export async function diskUsage(
 /** Opens the listed directory; undefined if the path now refers to another file. */
 export async function openSame({ path, stat }: FileEntry): Promise<FileHandle | undefined> {
   try {
-    const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW)
+    const flags = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
+    const handle = await atPath(Buffer.from(path), (short) => open(short, flags))
     const { dev, ino } = await handle.stat()
     if (dev === stat.dev && ino === stat.ino) return handle
     await handle.close()

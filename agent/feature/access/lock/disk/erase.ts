@@ -1,5 +1,6 @@
 import { lstat, open, readdir, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { atPath, reach } from '../../../../../mesh/file/long-path.ts'
 import { OwnDirectory } from '../../../../../mesh/removal/own-directory.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import { nextData } from '../../../data/volumes/index.ts'
@@ -20,12 +21,13 @@ export async function eraseTree(directory: string, signal: AbortSignal): Promise
 }
 
 async function overwrite(path: Buffer, zeros: Buffer, signal: AbortSignal): Promise<void> {
-  const stats = await lstat(path)
+  const stats = await atPath(path, (short) => lstat(short))
   if (stats.isDirectory()) for (const name of await namesIn(path)) await overwrite(entryOf(path, name), zeros, signal)
   if (!stats.isFile()) return
+  using reached = reach(path)
   // Only the last name is overwritten, because another name may be outside the directory.
-  if (stats.nlink > 1) return unlink(path)
-  await using file = await open(path, 'r+').catch((error) => {
+  if (stats.nlink > 1) return await unlink(reached.path)
+  await using file = await open(reached.path, 'r+').catch((error) => {
     // A program that is running cannot be written, and neither can a file whose key is gone.
     if (error.code !== 'ETXTBSY' && error.code !== 'ENOKEY') throw error
     return undefined

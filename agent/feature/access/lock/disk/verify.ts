@@ -1,5 +1,6 @@
 import type { BigIntStats } from 'node:fs'
 import { type FileHandle, lstat, open, readdir, readlink } from 'node:fs/promises'
+import { atPath, reach } from '../../../../../mesh/file/long-path.ts'
 import { below, nextData, readAttributes, writeMetadata } from '../../../data/volumes/index.ts'
 import { allocate, dropCache, nextHole } from './system-calls.ts'
 
@@ -8,7 +9,8 @@ const comparedFields = ['mode', 'uid', 'gid', 'rdev'] as const
 
 /** Sorted, and as latin1, because file names need not be UTF-8. */
 export async function namesIn(directory: Buffer): Promise<string[]> {
-  return (await readdir(directory, { encoding: 'buffer' })).map((name) => Buffer.from(name).toString('latin1')).sort()
+  const names = await atPath(directory, (short) => readdir(short, { encoding: 'buffer' }))
+  return names.map((name) => Buffer.from(name).toString('latin1')).sort()
 }
 
 export const entryOf = (directory: Buffer, name: string): Buffer => below(directory, Buffer.from(name, 'latin1'))
@@ -48,21 +50,29 @@ export async function verifyCopy(
     return true
   }
 
-  async function compare(from: Buffer, to: Buffer, ignored: readonly string[] = []): Promise<void> {
-    signal.throwIfAborted()
+  /** Returns the entries of a directory. */
+  async function compareOne(original: Buffer, copy: Buffer, ignored: readonly string[]): Promise<string[]> {
     const check = (isSame: boolean, what: string) => {
-      if (!isSame) throw new Error(`the encrypted copy of ${from} differs in its ${what}`)
+      if (!isSame) throw new Error(`the encrypted copy of ${original} differs in its ${what}`)
     }
+    using reachedOriginal = reach(original)
+    using reachedCopy = reach(copy)
+    const [from, to] = [reachedOriginal.path, reachedCopy.path]
     const [stats, copied] = await Promise.all([lstat(from, { bigint: true }), lstat(to, { bigint: true })])
     for (const field of comparedFields) check(stats[field] === copied[field], field)
     const attributes = readAttributes(to, true)
     for (const [name, value] of readAttributes(from, true)) check(attributes.get(name)?.equals(value) === true, name)
     if (stats.isFile()) check(await hasSameContent(from, to, stats, copied), 'content')
     if (stats.isSymbolicLink()) check((await readlink(from, 'latin1')) === (await readlink(to, 'latin1')), 'target')
-    if (!stats.isDirectory()) return
+    if (!stats.isDirectory()) return []
     const names = (await namesIn(from)).filter((name) => !ignored.includes(name))
     check(names.join('/') === (await namesIn(to)).join('/'), 'entries')
-    for (const name of names) await compare(entryOf(from, name), entryOf(to, name))
+    return names
+  }
+
+  async function compare(from: Buffer, to: Buffer, ignored: readonly string[] = []): Promise<void> {
+    signal.throwIfAborted()
+    for (const name of await compareOne(from, to, ignored)) await compare(entryOf(from, name), entryOf(to, name))
   }
 
   await compare(Buffer.from(source), Buffer.from(copy), skipped)

@@ -182,8 +182,8 @@ export class Backups {
       const { backup, problem } = volume.replicated
         ? await captureSnapshot(this.#context, { ...job, isUnconfirmed }, files, progress)
         : await disks.of(node).capture(job, { files, progress, signal })
-      const { time: _, ...facts } = backup
-      this.#context.log.info('volume backed up', { ...place, ...facts })
+      const { time: _, unreadable, ...facts } = backup
+      this.#context.log.info('volume backed up', { ...place, ...facts, unreadable: JSON.stringify(unreadable) })
       if (isUnconfirmed) return { ...place, backup, problem }
       progress('removing old backups')
       const later = await store.maintain(repository).then(

@@ -3,6 +3,7 @@ import { mkdtempSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasRoot } from '../../../../../test/lab/root.ts'
+import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
 import { readAttributes, writeAttributes } from './file-metadata.ts'
 import { TreeCopy } from './tree-copy.ts'
 
@@ -55,6 +56,22 @@ test('a second pass follows every kind of change, and never writes through a lin
   await copy.run({ signal })
   expectEqualTrees()
   expect(sh('ls', 'outside')).toBe('')
+})
+
+/** Runs a script in a new directory whose path has 251 bytes for each level. */
+const deep = (levels: number, script: string, folder?: string): string =>
+  sh(`for i in $(seq ${levels}); do mkdir -p ${'d'.repeat(250)}; cd -P ${'d'.repeat(250)}; done; ${script}`, folder)
+
+test('follows paths that are too long for a system call, up to a limit that names the path', async () => {
+  deep(40, `echo data >a; ln a b; ln a ${root}/from/top; ln -s a link; mkfifo fifo; mkdir gone; touch gone/file`)
+  await copy.run(live)
+  deep(40, 'rm -r gone')
+  await copy.run({ signal })
+  const listing = `find . -printf '%p %y %m %n %T@ %l\\n' | sort; cat b`
+  expect(deep(40, listing, 'to')).toBe(deep(40, listing))
+  expect(await diskUsage(join(root, 'to'), undefined, () => 1)).toBe(44)
+  deep(70, 'true')
+  await expect(copy.run(live)).rejects.toThrow(/from\/d+\.\.\.d+" is longer than 16384 bytes/)
 })
 
 test('skips only files that had settled before the previous pass', async () => {

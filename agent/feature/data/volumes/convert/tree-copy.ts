@@ -1,5 +1,6 @@
 import { type BigIntStats, constants } from 'node:fs'
 import { type FileHandle, link, lstat, mkdir, open, readdir, readlink, rmdir, symlink, unlink } from 'node:fs/promises'
+import { atPath, reach } from '../../../../../mesh/file/long-path.ts'
 import { below, createSpecialFile, nextData, readAttributes, writeMetadata } from './file-metadata.ts'
 
 const chunkBytes = 1024 * 1024
@@ -27,7 +28,7 @@ interface TreeOptions {
 }
 
 const namesIn = async (path: Buffer): Promise<Buffer[]> =>
-  (await readdir(path, { encoding: 'buffer' })).map((name) => Buffer.from(name))
+  (await atPath(path, (short) => readdir(short, { encoding: 'buffer' }))).map((name) => Buffer.from(name))
 
 /**
  * Makes a directory equal to another, in repeated passes that write only the blocks that differ. Keeps owners, modes,
@@ -61,28 +62,32 @@ export class TreeCopy {
 
   async #copy(from: Buffer, to: Buffer, exists: boolean, pass: Pass): Promise<void> {
     pass.signal.throwIfAborted()
-    const stats = await lstat(from, { bigint: true })
-    const present = exists ? await lstat(to, { bigint: true }) : undefined
+    const stats = await atPath(from, (short) => lstat(short, { bigint: true }))
+    const present = exists ? await atPath(to, (short) => lstat(short, { bigint: true })) : undefined
     if (stats.isDirectory()) {
-      if (present && !present.isDirectory()) await unlink(to)
-      if (!present?.isDirectory()) await mkdir(to)
+      if (present && !present.isDirectory()) await atPath(to, unlink)
+      if (!present?.isDirectory()) await atPath(to, mkdir)
       await this.#copyEntries(from, to, pass)
-      return writeMetadata(to, stats, readAttributes(from, this.options.keepsLabels))
     }
+    // Only now, so that no descriptors are held for the parents of a deep file.
+    using source = reach(from)
+    using target = reach(to)
+    const copyMetadata = () => writeMetadata(target.path, stats, readAttributes(source.path, this.options.keepsLabels))
+    if (stats.isDirectory()) return await copyMetadata()
     const inode = `${stats.dev}:${stats.ino}`
     const first = this.#linked.get(inode)
     if (first) {
       if (--first.remaining === 0n) this.#linked.delete(inode)
       if (present) await removeTree(to)
-      return link(first.path, to)
+      return await atPath(first.path, (short) => link(short, target.path))
     }
     const version = Bun.hash(below(to, Buffer.from(`${inode}:${stats.ctimeNs}:${stats.size}`)))
     if (!present || !this.#copied.has(version)) {
       if (present && !(stats.isFile() && present.isFile() && present.nlink === 1n)) await removeTree(to)
-      if (stats.isFile()) await this.#copyFile(from, to, stats, pass)
-      else if (stats.isSymbolicLink()) await symlink(await readlink(from, { encoding: 'buffer' }), to)
-      else createSpecialFile(to, stats)
-      await writeMetadata(to, stats, readAttributes(from, this.options.keepsLabels))
+      if (stats.isFile()) await this.#copyFile(source.path, target.path, stats, pass)
+      else if (stats.isSymbolicLink()) await symlink(await readlink(source.path, { encoding: 'buffer' }), target.path)
+      else createSpecialFile(target.path, stats)
+      await copyMetadata()
     }
     if (stats.nlink > 1n) this.#linked.set(inode, { path: to, remaining: stats.nlink - 1n })
     if (stats.ctimeMs < (pass.settledBeforeMs ?? 0) && this.#copying.size < maxRemembered) this.#copying.add(version)
@@ -137,7 +142,7 @@ async function writeDifferences(file: FileHandle, offset: number, wanted: Buffer
 }
 
 async function removeTree(path: Buffer): Promise<void> {
-  if (!(await lstat(path)).isDirectory()) return unlink(path)
+  if (!(await atPath(path, (short) => lstat(short))).isDirectory()) return atPath(path, unlink)
   for (const name of await namesIn(path)) await removeTree(below(path, name))
-  await rmdir(path)
+  await atPath(path, rmdir)
 }

@@ -10,6 +10,11 @@ export function progressText({ step, doneBytes = 0, totalBytes }: Progress): str
   return totalBytes ? `${step}, ${sizeText(doneBytes)} of ${sizeText(totalBytes)}` : step
 }
 
+function pathLines({ count, paths }: { count: number; paths: string[] }): string[] {
+  const more = count > paths.length ? [`and ${count - paths.length} more`] : []
+  return [...paths.map((path) => JSON.stringify(path)), ...more].map((line) => `  ${line}`)
+}
+
 export function outcomeText(outcome: Outcome, verb: string): string {
   const { claim, destination, backup, problem, node, leftOut, trashed } = outcome
   const lines = problem ? [`! ${[claim, destination, problem].filter(Boolean).join(': ')}`] : []
@@ -23,10 +28,11 @@ export function outcomeText(outcome: Outcome, verb: string): string {
   }
   if (trashed?.startsWith('/')) lines.push(`its previous data is kept in ${trashed} on ${node} until you delete it`)
   else if (trashed) lines.push(`its previous data is kept as ${trashed}: see skein volumes list --node ${node}`)
-  if (leftOut) {
-    const more = leftOut.count - leftOut.paths.length
-    const paths = [...leftOut.paths.map((path) => JSON.stringify(path)), ...(more > 0 ? [`and ${more} more`] : [])]
-    lines.push('! these files and directories are damaged, and were left out:', ...paths.map((path) => `  ${path}`))
+  if (leftOut) lines.push('! these files and directories are damaged, and were left out:', ...pathLines(leftOut))
+  if (backup?.unreadable) {
+    const heading =
+      '! these files and directories could not be read, for example because their path has over 4,000 bytes:'
+    lines.push(heading, ...pathLines(backup.unreadable))
   }
   return lines.map(printable).join('\n')
 }

@@ -7,6 +7,12 @@ import type { FolderOwner } from '../../../../../worker/volume/local-path/folder
  */
 export type Consistency = 'consistent' | 'unfrozen' | 'inconsistent'
 
+/** The number of files and directories that a backup could not read, and the first of their paths in the volume. */
+export interface Unreadable {
+  count: number
+  paths: string[]
+}
+
 /** A backup's place among the backups of its PVC. The backups of one round in several destinations share it. */
 export interface Lineage {
   uid: string

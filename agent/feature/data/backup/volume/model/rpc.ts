@@ -1,14 +1,21 @@
 import { isEmpty, withPvcs } from '../../../../../framework/admin-call/policy.ts'
 import { adminCall, type RequestOf } from '../../../../../framework/admin-rpc.ts'
 import { field } from '../../../../../framework/request-schema.ts'
-import type { Consistency, LocatedBackup, Progress } from './backup.ts'
+import type { Consistency, LocatedBackup, Progress, Unreadable } from './backup.ts'
 import type { VolumeSettings } from './settings.ts'
 
 /** The outcome of a backup or restore of one volume. It has at least one of `backup` and `problem`. */
 export interface Outcome {
   claim: string
   destination?: string
-  backup?: { time: string; consistency: Consistency; sizeBytes: number; uploadedBytes?: number; frozenMs?: number }
+  backup?: {
+    time: string
+    consistency: Consistency
+    sizeBytes: number
+    uploadedBytes?: number
+    frozenMs?: number
+    unreadable?: Unreadable
+  }
   problem?: string
   /** Of a restore: the node that has the data now. */
   node?: string

@@ -56,12 +56,14 @@ export const volumeBackupInconsistent = defineWarning(
     severity: 'warning',
     scope: 'cluster',
     causedBy: [],
-    summary: 'Files may have changed while the last backup of some volumes read them.',
-    remedy: 'Allow a longer freeze with the pod annotation skein.local/backup-freeze.',
+    summary: 'Files may have changed while the last backup of some volumes read them, or could not be read.',
+    remedy:
+      'Allow a longer freeze with the pod annotation skein.local/backup-freeze, or move the unreadable files that skein volumes backup names.',
   },
   (list: string) => ({
     text: `the last backup of these volumes is inconsistent (${list})`,
-    remedy: 'allow a longer freeze with the pod annotation skein.local/backup-freeze',
+    remedy:
+      'allow a longer freeze with the pod annotation skein.local/backup-freeze, or move the unreadable files that skein volumes backup names',
   }),
 )
 

@@ -2,9 +2,11 @@
 import '../../../../../../test/lab/needs-root.ts'
 import { afterAll, expect, setDefaultTimeout, test } from 'bun:test'
 import {
+  closeSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -18,11 +20,13 @@ import { silentLogger as log } from '../../../../../../mesh/logger/logger.ts'
 import { linkPayload } from '../../../../../../test/lab/linked-payload.ts'
 import { openPayload } from '../../../../../payload/payload.ts'
 import { unpackRestic } from '../../../../../payload/restic-program.ts'
+import { outcomeText } from '../command/text.ts'
 import { download } from '../disk/download.ts'
 import type { RepositoryFiles } from './files.ts'
 import { Overlay } from './overlay.ts'
 import { findIncomplete } from './repair.ts'
 import { Restic } from './restic.ts'
+import { backUpFolder } from './snapshots.ts'
 
 setDefaultTimeout(120_000)
 const scratch = mkdtempSync(join(tmpdir(), 'skein-restic-'))
@@ -82,4 +86,15 @@ test('an unreadable snapshot counts as incomplete', async () => {
   await damaged.write(`snapshots/${name}`, content)
   expect(await findIncomplete(restic, damaged)).toEqual([name])
   expect([...damaged.removed]).toEqual([])
+})
+
+test('a backup names the directory whose path is too long to be read', async () => {
+  const [cwd, name] = [folder('deep/volume/cache'), 'd'.repeat(250)]
+  Bun.spawnSync(['sh', '-ec', `for i in $(seq 20); do mkdir ${name}; cd -P ${name}; done`], { cwd })
+  const tree = openSync(folder('deep'), 'r')
+  const backup = await backUpFolder(restic, new Overlay(files), { tree, folder: 'volume', nowMs: 0, flags: [] })
+  closeSync(tree)
+  Bun.spawnSync(['rm', '-r', cwd])
+  const text = outcomeText({ claim: 'shop/data', backup: { ...backup, consistency: 'inconsistent' } }, 'backed up')
+  expect(text).toMatch(/could not be read.*\n {2}"cache\/d+\.\.\.d+"$/)
 })

@@ -167,7 +167,8 @@ async function readReason(stream: AsyncIterable<Uint8Array>, { onFailedItem }: R
   const reasons: string[] = []
   for await (const line of linesOf(stream)) {
     const message = parsed(line)
-    if (message?.item) onFailedItem?.(message.item)
+    // A backup's size estimate meets the same files again.
+    if (message?.item && message.during !== 'scan') onFailedItem?.(message.item)
     const text = printable(message?.error?.message ?? message?.message ?? line)
       .slice(0, 300)
       .trim()
@@ -183,6 +184,7 @@ interface Message {
   total_bytes?: number
   message?: string
   item?: string
+  during?: string
   error?: { message?: string }
 }
 

@@ -1,8 +1,9 @@
 /** A backup's facts are tags of its restic snapshot, so that they survive the cluster and plain restic shows them. */
 
+import { abbreviatedPath } from '../../../../../../mesh/file/long-path.ts'
 import type { LocalVolume } from '../../shared/volume.ts'
 import { uidLength } from '../model/ancestry.ts'
-import type { Backup, Lineage, Origin } from '../model/backup.ts'
+import type { Backup, Lineage, Origin, Unreadable } from '../model/backup.ts'
 import type { RepositoryFiles } from './files.ts'
 import type { Restic, RunOptions } from './restic.ts'
 
@@ -48,16 +49,25 @@ interface FolderBackup extends Omit<RunOptions, 'cwd'> {
   flags: string[]
 }
 
+const maxNamedFiles = 10
+
 export async function backUpFolder(
   restic: Restic,
   files: RepositoryFiles,
   { tree, folder, nowMs, flags, ...options }: FolderBackup,
-): Promise<Pick<Backup, 'id' | 'time' | 'sizeBytes'> & { isIncomplete: boolean }> {
+): Promise<Pick<Backup, 'id' | 'time' | 'sizeBytes'> & { isIncomplete: boolean; unreadable?: Unreadable }> {
   const time = new Date(nowMs).toISOString()
   const args = ['backup', '--host=skein', `--time=${time.replace('T', ' ').replace('Z', '')}`, ...flags, '--', folder]
-  const { output, isIncomplete } = await restic.run(files, args, { ...options, cwd: `/proc/${process.pid}/fd/${tree}` })
+  const unreadable: Unreadable = { count: 0, paths: [] }
+  const onFailedItem = (path: string): void => {
+    const inVolume = path.slice(path.indexOf(`${folder}/`) + folder.length + 1)
+    if (++unreadable.count <= maxNamedFiles) unreadable.paths.push(abbreviatedPath(inVolume))
+  }
+  const cwd = `/proc/${process.pid}/fd/${tree}`
+  const { output, isIncomplete } = await restic.run(files, args, { ...options, cwd, onFailedItem })
   const summary = JSON.parse(output) as { snapshot_id: string; total_bytes_processed: number }
-  return { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
+  const facts = { id: summary.snapshot_id, sizeBytes: summary.total_bytes_processed, time, isIncomplete }
+  return isIncomplete ? { ...facts, unreadable } : facts
 }
 
 /** A snapshot's ID is the hash of its content. Each run of restic takes half a second of CPU time to derive its key. */
