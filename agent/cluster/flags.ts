@@ -83,7 +83,7 @@ export const memberFlags = flagGroup({
   }),
   recoveryKeyFile: flag('--recovery-key-file <file>', {
     help: 'file to which the recovery key of a new cluster is written',
-    defaultHelp: 'the key is shown on the terminal',
+    defaultHelp: 'shown on a terminal, and otherwise identity/recovery-key in the data directory',
     parse: resolvedPath,
   }),
   disablesWorker: switchFlag('--disable-worker', {

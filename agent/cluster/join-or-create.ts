@@ -1,5 +1,4 @@
-import { rm, writeFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { rm } from 'node:fs/promises'
 import { systemClock } from '../../mesh/clock/clock.ts'
 import { isPlausibleTime } from '../../mesh/clock/plausible-time.ts'
 import { clusterKeyPair } from '../../mesh/identity/cluster-key.ts'
@@ -24,6 +23,7 @@ import {
 import { assertAgrees, firstAssignment, requestedName } from './assignment/requested-assignment.ts'
 import type { MemberOptions } from './flags.ts'
 import { NodeRemovedError } from './leave.ts'
+import { eraseKeyFile, recordKeyFile, writeKeyFile } from './recovery-key-files.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface JoinOrCreateOptions {
@@ -45,7 +45,7 @@ export interface ClusterIdentity {
 }
 
 export interface CreatedCluster {
-  /** Secret, to be shown to the user once. Undefined if it was written to a file, or if the cluster has none. */
+  /** Secret. The caller shows it once, and then calls `eraseKeyFile`. Undefined if the key stays in a file. */
   recoveryKey?: string
 }
 
@@ -124,30 +124,24 @@ async function found(
     )
   }
   const { recoveryKeyFile, showsSecrets } = options
-  const recoveryKey = recoveryKeyFile !== undefined || showsSecrets ? createRecoveryKey() : undefined
-  if (recoveryKey === undefined) {
-    log.warn(
-      'this cluster has no recovery key: only a copy of identity/keyring.json can decrypt its snapshots; to get a recovery key, run skein keys rotate --recovery-key-file FILE',
-    )
+  const recoveryKey = createRecoveryKey()
+  // The recovery key is written first: a keyring must not exist whose recovery key was never saved. That includes a key
+  // for the terminal, because the start may fail before it is shown.
+  if (recoveryKeyFile === undefined) await writePrivateFile(directory.recoveryKey, `${recoveryKey.text}\n`)
+  else {
+    await writeKeyFile(recoveryKeyFile, recoveryKey)
+    await recordKeyFile(directory, recoveryKeyFile)
+    await eraseKeyFile(directory)
   }
-  // The recovery key is written first: a keyring must not exist whose recovery key was never saved.
-  if (recoveryKeyFile !== undefined) await writeNewSecret(recoveryKeyFile, `${recoveryKey!.text}\n`)
-  const newKeyring = await createKeyring(assignment.clusterName, nowMs)
-  const keyring = recoveryKey === undefined ? newKeyring : { ...newKeyring, recoveryPublicKey: recoveryKey.publicKey }
+  const keyring = { ...(await createKeyring(assignment.clusterName, nowMs)), recoveryPublicKey: recoveryKey.publicKey }
   await writeKeyring(directory.keyring, keyring)
-  if (recoveryKeyFile !== undefined) await writePrivateFile(directory.recoveryKeyPaths, `${resolve(recoveryKeyFile)}\n`)
   await writeAssignment(directory.assignment, assignment)
-  return { assignment, keyring, created: recoveryKeyFile === undefined ? { recoveryKey: recoveryKey?.text } : {} }
-}
-
-async function writeNewSecret(path: string, text: string): Promise<void> {
-  try {
-    await writeFile(path, text, { flag: 'wx', mode: 0o600 })
-  } catch (error) {
-    const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST'
-    if (isThere) throw new Error(`--recovery-key-file ${path} already exists: specify a new file`)
-    throw error
-  }
+  if (recoveryKeyFile !== undefined) return { assignment, keyring, created: {} }
+  if (showsSecrets) return { assignment, keyring, created: { recoveryKey: recoveryKey.text } }
+  log.warn(
+    `the recovery key is in ${directory.recoveryKey}: move that file to a safe place outside the cluster, because you need it to restore backups`,
+  )
+  return { assignment, keyring, created: {} }
 }
 
 async function join(enter: JoinOrCreateOptions, token: FoundToken): Promise<ClusterIdentity> {

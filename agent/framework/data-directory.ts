@@ -5,7 +5,9 @@ import { type MeshFiles, meshFilesAt } from '../../mesh/node/files.ts'
 /** The paths in a node's data directory, defined once so that backup, uninstall and tests agree. */
 export interface DataDirectory extends MeshFiles {
   root: string
-  /** Where recovery keys were written on this server, one path in each line. */
+  /** A recovery key for which no other file was named. It stays until an administrator moves it away. */
+  recoveryKey: string
+  /** Where other recovery keys were written on this server, one path in each line. */
   recoveryKeyPaths: string
   /** An edge node's list of members. It has this file instead of a keyring. */
   roster: string
@@ -104,6 +106,7 @@ export function dataDirectoryAt(root: string): DataDirectory {
   return {
     ...meshFilesAt(root),
     root,
+    recoveryKey: below('identity', 'recovery-key'),
     recoveryKeyPaths: below('identity', 'recovery-key-paths'),
     roster: below('identity', 'roster.json'),
     apiCache: below('view', 'api-cache'),

@@ -2,6 +2,7 @@ import { backupSettings } from './backup-settings.ts'
 import { drbd } from './drbd.ts'
 import type { Migration } from './migration.ts'
 import { raftLog } from './raft-log.ts'
+import { recoveryKey } from './recovery-key.ts'
 import { safeguards } from './safeguards.ts'
 import { secretsEncryption } from './secrets-encryption.ts'
 import { siteArpTargets } from './site-arp-targets.ts'
@@ -16,6 +17,7 @@ export const migrations: readonly Migration[] = [
   siteArpTargets,
   drbd,
   tenantGrants,
+  recoveryKey,
 ]
 
 export const fileMigrations = migrations.filter((migration) => 'migrateFiles' in migration)

@@ -22,7 +22,7 @@ interface Keys {
   recoveryPublicKey?: string
 }
 
-/** The keys of the cluster's creation (number 1) or of one rotation. A key set never changes. */
+/** The keys of the cluster's creation (number 1) or of one rotation. A key set never changes, except that it can gain a recovery key. */
 export interface KeySet extends Keys {
   /** Ascending, with a gap where a rotation was abandoned. */
   number: number
@@ -30,6 +30,8 @@ export interface KeySet extends Keys {
   crossCertificatePem?: string
   /** The earlier sets are known to somebody who must not have them. */
   followsExposure?: boolean
+  /** The set was in use before it got its recovery key, so its earlier backups are named after its seed. */
+  isRecoveryKeyAdded?: true
 }
 
 /** What every full peer of a cluster holds, and nobody else. Its own key fields are those of the active key set. */
@@ -49,7 +51,7 @@ export interface Keyring extends Keys {
     /** The cluster was restored as a test, and the original may still run. It must not act in the original's name. */
     isPractice?: true
   }
-  /** Absent until the first rotation. Read it through keys/key-sets.ts. */
+  /** Absent until the first rotation, or until a recovery key is added. Read it through keys/key-sets.ts. */
   rotation?: {
     /** Oldest first. Old sets are kept, because stored data is encrypted with them. */
     sets: KeySet[]

@@ -72,6 +72,7 @@ export const stateKeys = {
   keyring: 'mesh/keyring/',
   rotation: 'mesh/keyring/rotation',
   sealedKeys: 'mesh/keyring/sealed',
+  addedRecoveryKey: 'mesh/keyring/recovery',
   keyProgressOf: (key: PeerKey) => `mesh/key-progress/${key}`,
   quarantineOf: (key: PeerKey) => `mesh/quarantine/${key}`,
   former: 'mesh/former/',

@@ -20,7 +20,7 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
     site = await LockedSite.open('lock')
     a = await site.server('a', 2)
     b = await site.server('b', 3, { images: [] })
-    await site.found(a)
+    await a.up()
     await b.start(['--join', await a.token()])
     await a.kubectl(['apply', '-f', '-'], { stdin: markerManifest('records', 'a', undefined, 'earlier') })
     await b.ready()
@@ -28,6 +28,15 @@ describeIf(hasFscrypt, 'needs fscrypt')('two encrypted servers without an uplink
   })
 
   afterAll(() => site?.close())
+
+  test('no server is encrypted while one of them has the recovery key', async () => {
+    const file = `${a.dataDirectory}/identity/recovery-key`
+    for (const server of [a, b]) {
+      const { stderr } = await site.withKey(server, ['lock', 'enable', 'manual'], readFileSync(file, 'utf8'))
+      expect(stderr).toContain(`the recovery key is still in ${file} on a`)
+    }
+    site.recoveryKey = await a.takeRecoveryKey()
+  })
 
   test('nothing is encrypted with a wrong recovery key, or a method that cannot work', async () => {
     const refusal = async (args: string[], key?: string) =>

@@ -1,6 +1,6 @@
 /** Takes each recorded data directory through everything of feature level 6, on a real node. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from 'bun:test'
-import { readFileSync } from 'node:fs'
+import { copyFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { output } from '../lab/command.ts'
 import { testIf } from '../lab/conditional.ts'
@@ -78,6 +78,22 @@ describe.each([
     expect([await secretsOn(server), exposed()]).toEqual([secretsBefore, []])
   })
 
+  if (hasPod)
+    test('the confirmation adds a recovery key, and an earlier copy of the keyring still restores', async () => {
+      copyFileSync(join(server.dataDirectory, 'identity/keyring.json'), pathOf('keyring'))
+      await server.ask('backup', 'take')
+      expect(await server.ask('keys', 'status')).toMatch(/Recovery key: +none/)
+      await server.ask('upgrade', 'confirm')
+      await until('the key is added', async () => /Recovery key: +yes/.test(await server.ask('keys', 'status')))
+      await Bun.write(pathOf('added-key'), await server.takeRecoveryKey())
+      const [{ name: newest }] = JSON.parse(await server.ask('backup', 'take', '--output', 'json')).snapshots
+      for (const key of ['added-key', 'keyring']) {
+        const spare = await lab.server(`by-${key}`, { images: [] })
+        const from = [join(server.dataDirectory, 'snapshots'), '--recovery-key-file', pathOf(key)]
+        expect(await spare.ask('backup', 'restore', ...from, '--name', 'spare')).toContain(newest.slice(0, 15))
+      }
+    })
+
   test('the keys are rotated, and Secrets are re-encrypted', async () => {
     await server.ask('keys', 'rotate', '--recovery-key-file', pathOf('recovery-key'))
     await server.ask('keys', 'retire')
@@ -91,7 +107,7 @@ describe.each([
     // Skein accepts an existing key file on the system disk, but does not create one there.
     await Bun.write(pathOf('disk-key'), crypto.getRandomValues(new Uint8Array(32)))
     const command = ['lock', 'enable', 'file', '--key-file', pathOf('disk-key'), '--data-dir', server.dataDirectory]
-    const stdin = readFileSync(pathOf('recovery-key'), 'utf8')
+    const stdin = await server.takeRecoveryKey()
     expect(await server.skein(command, { stdin, timeoutMs: 240_000 })).toMatchObject({ exitCode: 0 })
     await server.powerOff()
     await server.up()

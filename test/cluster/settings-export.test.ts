@@ -24,6 +24,7 @@ test('an export of every setting applies to a new cluster in one pass, and expor
     expect(withoutSecrets).toContain('# Not included: the Secret skein-stack-till/payment-lyon')
     expect(withoutSecrets).not.toMatch(new RegExp(`kind: Secret|${password}`))
 
+    await target.takeRecoveryKey()
     // Flux creates the namespaces, and then tries all other objects before it creates any.
     const spaces = exported.split('---\n').filter((one) => one.includes('\nkind: Namespace\n'))
     await target.kubectl(['apply', '-f', '-'], { stdin: spaces.join('---\n') })

@@ -68,7 +68,7 @@ beforeAll(async () => {
   await bootWith('first')
   await machine.output('skein install --dht none --eviction-hard none --recovery-key-file /run/recovery-key', 900_000)
   await machine.until('sleep 5; skein status', /./)
-  recoveryKey = (await machine.output('cat /run/recovery-key')).trim()
+  recoveryKey = (await machine.output('cat /run/recovery-key && rm /run/recovery-key')).trim()
 })
 
 afterAll(async () => {
@@ -79,7 +79,7 @@ afterAll(async () => {
 })
 
 test('the mounted root file system is prepared as the refusal says, and the node is encrypted', async () => {
-  const enable = 'skein lock enable tpm </run/recovery-key'
+  const enable = `echo ${recoveryKey} | skein lock enable tpm`
   expect((await machine.run(enable)).stdout).toContain('tune2fs -O encrypt')
   expect(await machine.output(`tune2fs -O encrypt /dev/vda && ${enable}`, 900_000)).toMatch(/unlocks by +tpm/)
   await machine.until('sleep 5; skein status', /./)

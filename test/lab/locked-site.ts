@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Finished } from './command.ts'
 import { mountEncryptable, unmountUnlocked } from './encrypted-disk.ts'
 import type { Host } from './host.ts'
@@ -60,11 +58,8 @@ export class LockedSite {
   }
 
   async found(server: Server): Promise<void> {
-    const file = join(server.directory, 'recovery-key')
-    await server.start(['--recovery-key-file', file])
-    await server.ready()
-    await server.writeKubeconfig()
-    this.recoveryKey = readFileSync(file, 'utf8')
+    await server.up()
+    this.recoveryKey = await server.takeRecoveryKey()
   }
 
   /** Runs a command with a recovery key on standard input. */

@@ -138,6 +138,10 @@ route add default via 192.168.${number}.1\n`,
     return run(this.machine.shell(quote(['env', ...variables, ...limit, 'skein', ...words])), options)
   }
 
+  protected override inIdentityFolder(script: string): Promise<string> {
+    return this.machine.output(`cd ${installedData}/identity && ${script}`)
+  }
+
   override async writeKubeconfig(): Promise<void> {
     await writeFile(this.kubeconfig, await this.ask('kubeconfig'), { mode: 0o600 })
   }

@@ -188,6 +188,19 @@ export class Server {
     return stdout
   }
 
+  /** Deletes the recovery keys that Skein has written on this server, as an administrator does, and returns the newest. */
+  async takeRecoveryKey(): Promise<string> {
+    const script =
+      'for file in recovery-key $(cat recovery-key-paths); do cat $file && rm $file; done 2>/dev/null; true'
+    const key = (await this.inIdentityFolder(script)).trim().split('\n').at(-1)
+    if (!key) throw new Error(`${this.name} has no recovery key`)
+    return key
+  }
+
+  protected inIdentityFolder(script: string): Promise<string> {
+    return this.host.output(['sh', '-c', `cd ${this.dataDirectory}/identity && ${script}`])
+  }
+
   /** A join token of this node. */
   async token(...flags: string[]): Promise<string> {
     return (await this.ask('token', 'create', ...flags)).trim()

@@ -143,6 +143,7 @@ test("Flux gives a new cluster the settings of another cluster's export", async 
   const source = await lab.publicServer('old', 2, { flags: ['--dht', 'none', '--site', 'office'], images: [] })
   await source.up()
   await useEverySetting(source)
+  await server.takeRecoveryKey()
   const exported = await source.ask('export', '--secrets')
   outside.write('shop/all.yaml', exported)
   await git('commit', '--all', '--message', 'Add the settings')

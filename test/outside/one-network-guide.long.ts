@@ -64,7 +64,7 @@ const results: Record<string, () => Promise<void>> = {
   async 1() {
     for (const server of servers) expect(await world.hosts[server].status()).toMatchObject({ ready: true })
     expect(world.printed).toContain('the recovery key to /root/skein-recovery-key')
-    await world.output('server-1', 'test -s /root/skein-recovery-key && rm /root/skein-recovery-key')
+    await world.type('server-1', 'sudo cat /root/skein-recovery-key && sudo shred -u /root/skein-recovery-key')
     await expectPreparedServer()
   },
   async 2() {

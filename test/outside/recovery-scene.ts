@@ -134,9 +134,9 @@ export async function openScene(): Promise<void> {
   lab = await Lab.forTest('recov')
   outside = await OutsideHost.open(lab, ['postgresql'])
   bucket = await serveS3(outside)
-  recoveryKey = ['--recovery-key-file', outside.path('recovery-key')]
   admin = await addServer('s1')
-  await admin.up(recoveryKey)
+  await admin.up()
+  recoveryKey = ['--recovery-key-file', outside.write('recovery-key', await admin.takeRecoveryKey())]
 }
 
 export async function closeScene(): Promise<void> {

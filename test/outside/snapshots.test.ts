@@ -31,11 +31,12 @@ test.each([
 
     const lost = await lab.publicServer('s1', 1, equipment)
     const isFlag = source === 'a flag'
-    await lost.up([...recoveryKey, ...(isFlag ? ['--snapshots', url, ...access] : [])])
-    if (!isFlag) {
-      const added = await lost.ask('backup', 'add-destination', url, '--credentials', outside.path('credentials'))
-      expect(added).toContain('volumes are backed up too')
-    }
+    await lost.up(isFlag ? ['--snapshots', url, ...access] : [])
+    const add = ['backup', 'add-destination', url, '--credentials', outside.path('credentials')]
+    const written = ['--recovery-key-file', join(lost.dataDirectory, 'identity/recovery-key')]
+    expect(await messageOf(lost.ask(...add, ...written))).toContain('the recovery key is still in')
+    outside.write('recovery-key', await lost.takeRecoveryKey())
+    if (!isFlag) expect(await lost.ask(...add, ...recoveryKey)).toContain('volumes are backed up too')
     await lost.kubectl(['create', 'configmap', 'last', '--from-literal=word=kept'])
     const taken = JSON.parse(await lost.ask('backup', 'take', '--output', 'json'))
     expect(taken.problems).toEqual([])
@@ -51,6 +52,8 @@ test.each([
     await fresh.ask('backup', 'restore', url, '--name', 's2', '--practice', ...recoveryKey, ...access)
     await fresh.up()
     expect(await fresh.kubectl(['get', 'configmap', 'last', '-o', 'jsonpath={.data.word}'])).toBe('kept')
+    const health = await fresh.skein(['health', '--data-dir', fresh.dataDirectory])
+    expect(health.stdout).toContain(`the recovery key is still in ${outside.path('recovery-key')} on s2`)
     const practised = JSON.parse(await fresh.ask('backup', 'take', '--output', 'json'))
     expect(practised.snapshots[0].destinations).toEqual([])
     expect(await fresh.ask('backup', 'list', url, ...access)).not.toContain(practised.snapshots[0].name)

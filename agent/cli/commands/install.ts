@@ -14,6 +14,7 @@ import {
   type StartMode,
 } from '../../cluster/first-start.ts'
 import { assertSameCluster, assertTokenFits } from '../../cluster/join-or-create.ts'
+import { keyFilesObstacle, remainingKeyFiles } from '../../cluster/recovery-key-files.ts'
 import { tokenOfFlag } from '../../cluster/token-source.ts'
 import { mergeEntries } from '../../config/config-files.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
@@ -129,6 +130,12 @@ export const command: CommandModule<InstallFlags> = {
     // A key that is only printed is lost with the terminal. Health reports the file until it is moved away.
     if (keyFile) return command.run({ ...flags, recoveryKeyFile: keyFile }, args, context)
     if (entry === 'creates') checkNewCluster(options, previous, flags.dataDir !== undefined, log)
+    const addsDestination = mergeEntries(plan.entries).has('snapshots') && !before.settings.has('snapshots')
+    // A cluster that was just restored needs its destinations, and its key came from elsewhere.
+    if (entry === 'resumes' && addsDestination && !existsSync(directory.snapshotDue)) {
+      const paths = await remainingKeyFiles(directory)
+      if (paths.length > 0) throw new CommandError(keyFilesObstacle([{ node: 'this server', paths }])!)
+    }
     if (isTokenUnused) {
       log.warn(
         'the join token is not used, because this node is in a cluster already. To join another cluster, or one that was restored or recovered on another server, run skein uninstall --state first',
@@ -161,7 +168,7 @@ export const command: CommandModule<InstallFlags> = {
     const report = (line: string) => context.output === 'text' && context.print(line)
     const advice = waits ? 'Ctrl-C only stops the waiting' : 'follow its progress with skein status --watch'
     report(`${news}the node starts now and at every boot (${unitFile}): ${advice}`)
-    const recoveryKeyFile = entry === 'creates' ? options.recoveryKeyFile : undefined
+    const recoveryKeyFile = entry === 'creates' ? (options.recoveryKeyFile ?? directory.recoveryKey) : undefined
     if (recoveryKeyFile !== undefined)
       report(
         `the node writes the recovery key to ${recoveryKeyFile}: move that file to a safe place outside the cluster, because you need it to restore backups`,
@@ -246,10 +253,6 @@ function checkNewCluster(options: NodeOptions, previous: string, isDirectoryGive
   const other = otherNode(previous)
   if (other !== undefined && !isDirectoryGiven) throw new CommandError(otherNodeReason(dataDirectory, other))
   if (other !== undefined) log.warn(`${other} holds another node, whose data the new cluster does not use`)
-  if (recoveryKeyFile !== undefined) return
-  log.warn(
-    'without --recovery-key-file a new cluster has no recovery key: only a copy of identity/keyring.json can decrypt its backups',
-  )
 }
 
 function warnOfOtherWriters(executable: string, configFile: string, log: Logger): void {

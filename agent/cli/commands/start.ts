@@ -3,6 +3,7 @@ import { raisePriority } from '../../../mesh/thread/priority.ts'
 import { isMember, otherNode, otherNodeReason, plannedStartMode } from '../../cluster/first-start.ts'
 import { NodeRemovedError } from '../../cluster/leave.ts'
 import { NodeFencedError } from '../../cluster/recovery/disk-guard.ts'
+import { eraseKeyFile } from '../../cluster/recovery-key-files.ts'
 import { settingsOf } from '../../config/setting.ts'
 import { unlockAtStart } from '../../feature/access/lock/index.ts'
 import { logIgnoredOptions, withK3sOptions } from '../../feature/applications/k3s/index.ts'
@@ -88,6 +89,7 @@ export const command: CommandModule<NodeFlags> = {
       notifySystemd('READY=1')
       using _watchdog = startWatchdog(context.log)
       if (node.firstSecrets !== undefined) context.print(firstSecretsText(node.firstSecrets))
+      if (node.firstSecrets?.recoveryKey !== undefined) await eraseKeyFile(directory)
       if (replacedMs) void warnOfReplacedVolumes(options, replacedMs, context.log)
       await ended
       await node.stop()

@@ -11,7 +11,7 @@ export function defaultKeyFile(configured?: string, usual = '/root/skein-recover
   try {
     accessSync(dirname(usual), constants.W_OK)
   } catch {
-    // The caller warns that the cluster gets no key.
+    // The node then writes the key to its data directory.
     return undefined
   }
   let file = usual

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'bun:test'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createKeyring, writeKeyring } from '../../../mesh/identity/keyring.ts'
@@ -18,4 +18,13 @@ test.each([
   await writeKeyring(directory.keyring, await rotated(first, { recoveryPublicKey: after }))
   await removeState(directory)
   expect(readdirSync(directory.root).some((name) => name.startsWith('keyring-'))).toBe(isKept)
+})
+
+test('the keyring is kept if the recovery key is deleted with the state', async () => {
+  const directory = dataDirectoryAt(mkdtempSync(join(tmpdir(), 'skein-keyring-')))
+  onTestFinished(() => rmSync(directory.root, { recursive: true }))
+  await writeKeyring(directory.keyring, { ...(await createKeyring('shop', 0)), recoveryPublicKey: 'key' })
+  writeFileSync(directory.recoveryKey, 'key')
+  await removeState(directory)
+  expect(readdirSync(directory.root)).toContainEqual(expect.stringMatching(/^keyring-/))
 })

@@ -24,9 +24,10 @@ function node() {
   const follower = new KeyringFollower({ liveKeyring, nodeKey, clock: { nowMs: () => 1e9 }, log })
   const state = () =>
     `${activeKeyNumber(liveKeyring.current)} of ${acceptedKeySets(liveKeyring.current).map((set) => set.number)}`
-  const apply = (keys: SealedKeys, rotation: Partial<Rotation>) => {
+  const apply = (keys: SealedKeys, rotation: Partial<Rotation>, others = {}) => {
     const record = { format: 1, switchedMs: 1e9, ...rotation }
-    follower.changed((key) => ({ value: Buffer.from(JSON.stringify(key === stateKeys.rotation ? record : keys)) }))
+    const records: Record<string, unknown> = { [stateKeys.rotation]: record, [stateKeys.sealedKeys]: keys, ...others }
+    follower.changed((key) => (records[key] ? { value: Buffer.from(JSON.stringify(records[key])) } : undefined))
     return state()
   }
   return { liveKeyring, apply, state }
@@ -52,6 +53,15 @@ test('a node that was away accepts old keys for a while, but not exposed keys', 
   expect(apply(sealed(third), { active: 3, acceptedFrom: 3, switchedMs: 0 })).toBe('3 of 2,3')
   jest.advanceTimersByTime(tokenReloadMs)
   expect(state()).toBe('3 of 3')
+})
+
+test('an added recovery key applies from its set on, also to sets that were sealed without it', () => {
+  const { apply, liveKeyring } = node()
+  const added = { [stateKeys.addedRecoveryKey]: { format: 1, publicKey: 'added', firstSet: 2 } }
+  apply(sealed(second), { active: 2, acceptedFrom: 2 }, added)
+  expect(liveKeyring.current.recoveryPublicKey).toBe('added')
+  expect(apply(sealed(third), { active: 3, acceptedFrom: 3 }, added)).toBe('3 of 3')
+  expect(keySets(liveKeyring.current).map((set) => set.recoveryPublicKey)).toEqual([undefined, 'added', 'added'])
 })
 
 test("without an envelope a node gets nothing, also from another node's envelope", () => {

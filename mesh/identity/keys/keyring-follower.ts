@@ -1,12 +1,13 @@
 import type { Clock } from '../../clock/clock.ts'
 import type { Logger } from '../../logger/logger.ts'
 import type { Entry } from '../../store/store.ts'
+import type { Keyring } from '../keyring.ts'
 import { decodeRecord, stateKeys } from '../member.ts'
 import type { NodeKey } from '../node-key.ts'
 import { activeKeyNumber, newestKeyNumber } from './key-sets.ts'
 import type { LiveKeyring } from './live-keyring.ts'
-import { advanceKeyring } from './next-keyring.ts'
-import type { Rotation, SealedKeys } from './rotation-record.ts'
+import { advanceKeyring, withAddedRecoveryKey } from './next-keyring.ts'
+import type { AddedRecoveryKey, Rotation, SealedKeys } from './rotation-record.ts'
 import { unsealKeys } from './sealed-keys.ts'
 
 interface FollowerOptions {
@@ -26,6 +27,7 @@ export class KeyringFollower {
   readonly prefix = stateKeys.keyring
   readonly #options: FollowerOptions
   #rotation: Rotation | undefined
+  #added: AddedRecoveryKey | undefined
   #grace: ReturnType<typeof setTimeout> | undefined
 
   constructor(options: FollowerOptions) {
@@ -34,7 +36,9 @@ export class KeyringFollower {
 
   changed(read: (key: string) => Pick<Entry, 'value'> | undefined): void {
     const [rotation, sealed] = [read(stateKeys.rotation), read(stateKeys.sealedKeys)]
+    const added = read(stateKeys.addedRecoveryKey)
     try {
+      this.#added = added && decodeRecord<AddedRecoveryKey>(added.value)
       this.#rotation = rotation && decodeRecord<Rotation>(rotation.value)
       this.#follow(sealed && decodeRecord<SealedKeys>(sealed.value))
     } catch (error) {
@@ -48,9 +52,16 @@ export class KeyringFollower {
   }
 
   #follow(sealed?: SealedKeys): void {
-    const { liveKeyring, nodeKey, clock } = this.#options
-    const [rotation, keyring] = [this.#rotation, liveKeyring.current]
-    if (rotation === undefined) return
+    const { liveKeyring } = this.#options
+    const rotated = this.#rotated(liveKeyring.current, sealed)
+    const next = this.#added ? withAddedRecoveryKey(rotated, this.#added) : rotated
+    if (next !== liveKeyring.current) liveKeyring.replace(next)
+  }
+
+  #rotated(keyring: Keyring, sealed?: SealedKeys): Keyring {
+    const { nodeKey, clock } = this.#options
+    const rotation = this.#rotation
+    if (rotation === undefined) return keyring
     const sets = sealed && sealed.number > newestKeyNumber(keyring) ? unsealKeys(sealed, nodeKey) : undefined
     // The pods of a node that was away still hold old tokens, so it retires the old keys a little later.
     const isLate = rotation.active > activeKeyNumber(keyring) && clock.nowMs() - (rotation.switchedMs ?? 0) > lateMs
@@ -60,8 +71,7 @@ export class KeyringFollower {
       const known = sets ?? keyring.rotation?.sets ?? []
       acceptedFrom = known.findLast((set) => set.followsExposure && set.number <= acceptedFrom)?.number ?? 1
     }
-    const next = advanceKeyring(keyring, { active: rotation.active, acceptedFrom }, sets)
-    if (next !== keyring) liveKeyring.replace(next)
+    return advanceKeyring(keyring, { active: rotation.active, acceptedFrom }, sets)
   }
 
   #endGrace(): void {

@@ -1,7 +1,7 @@
 import { crossSign } from '../certificate.ts'
 import { createKeys, type Keyring, type KeySet } from '../keyring.ts'
 import { activeKeyNumber, keySets, pinnedKeySet, usedKeySets } from './key-sets.ts'
-import type { Rotation } from './rotation-record.ts'
+import type { AddedRecoveryKey, Rotation } from './rotation-record.ts'
 
 /** The keyring's sets and a new one. The set of an abandoned rotation is left out, because nothing has used it. */
 export async function extendKeySets(
@@ -38,6 +38,16 @@ export function advanceKeyring(
   if (newSets === undefined && active === before.active && acceptedFrom === before.acceptedFrom) return keyring
   const keys = { clusterSeed, authority, serviceAccountKeys, recoveryPublicKey }
   return { ...keyring, ...keys, format: 2, rotation: { sets, active, acceptedFrom } }
+}
+
+/** Returns the same object if no set lacks the key. */
+export function withAddedRecoveryKey(keyring: Keyring, { publicKey, firstSet }: AddedRecoveryKey): Keyring {
+  const lacksKey = (set: KeySet): boolean => set.number >= firstSet && set.recoveryPublicKey === undefined
+  if (!keySets(keyring).some(lacksKey)) return keyring
+  const sets = keySets(keyring).map(
+    (set): KeySet => (lacksKey(set) ? { ...set, recoveryPublicKey: publicKey, isRecoveryKeyAdded: true } : set),
+  )
+  return advanceKeyring(keyring, { active: 1, acceptedFrom: 1 }, sets)
 }
 
 /** Retires the exposed sets that are no longer active. */

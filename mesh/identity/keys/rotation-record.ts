@@ -35,6 +35,14 @@ export interface Rotation {
   exposure?: Exposure
 }
 
+/** The first recovery key of a cluster that was created without one. */
+export interface AddedRecoveryKey {
+  format: 1
+  publicKey: string
+  /** It applies to the key sets from this number on that have no recovery key. */
+  firstSet: number
+}
+
 /** All key sets, readable only by the members that have an envelope. Binary values are base64. */
 export interface SealedKeys {
   format: 1

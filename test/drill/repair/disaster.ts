@@ -1,4 +1,5 @@
 /** The procedures of docs/tasks/disaster-recovery.md. */
+import { readFileSync, rmSync } from 'node:fs'
 import type { Listing } from '../../../agent/feature/data/backup/shared/snapshots.ts'
 import type { Machine } from '../world/machine.ts'
 import { RealMachine } from '../world/real-machine.ts'
@@ -19,9 +20,10 @@ export function restoreCluster(world: World, machine: Machine): void {
   const restore = async () => {
     await machine.bootWithoutAgent()
     const credentials = `--snapshots-credentials ${outside.path('credentials')}`
+    const keyCopy = outside.write(`key-of-${machine.name}`, readFileSync(outside.path('recovery-key'), 'utf8'))
     const restoreFrom = (url: string) =>
       admin.run(
-        `skein backup restore ${url} --name ${machine.name} ${world.recoveryKeyFlag} ${credentials} --take-over`,
+        `skein backup restore ${url} --name ${machine.name} --recovery-key-file ${keyCopy} ${credentials} --take-over`,
         machine,
       )
     await machine.setCable('up')
@@ -33,6 +35,7 @@ export function restoreCluster(world: World, machine: Machine): void {
         `${bucket.url}/${listing?.snapshots.find(({ taken }) => Date.parse(taken) < Date.now())?.name}`,
       )
     }
+    rmSync(keyCopy)
     if (!result.ok) return false
     machine.isGone = false
     machine.flags = flagsOf(world, machine)

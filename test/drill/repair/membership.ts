@@ -17,13 +17,16 @@ export const hasQuorum = async ({ admin, clients }: World): Promise<boolean> =>
 export async function createCluster(world: World): Promise<void> {
   const { admin, outside, bucket } = world
   const [first, ...others] = world.machines as [Machine, ...Machine[]]
-  first.flags = [...flagsOf(world, first), ...world.recoveryKeyFlag.split(' ')]
+  first.flags = [...flagsOf(world, first), '--recovery-key-file', outside.path('written-key')]
   await first.boot()
   await first.server.ready()
   first.flags = flagsOf(world, first)
+  outside.write('recovery-key', await first.server.takeRecoveryKey())
   await admin.renewKubeconfig()
   await admin.require(`skein backup schedule --keep ${keptBackups}`)
-  await admin.require(`skein backup add-destination ${bucket.url} --credentials ${outside.path('credentials')}`)
+  const add = `skein backup add-destination ${bucket.url} --credentials ${outside.path('credentials')}`
+  // Release 0.6.0 does not ask for the key.
+  await admin.require(world.has('last-release') ? add : `${add} ${world.recoveryKeyFlag}`)
   for (const machine of others) world.tasks.set(`join ${machine.name}`, joining(world, machine))
   await until('all servers have joined', () => world.sleep(1000).then(() => advance(world)), 400_000)
 }

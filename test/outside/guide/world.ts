@@ -1,6 +1,7 @@
 /** What the production guides say that you need: empty hosts with a sudo user and no root login, a laptop, and services on the internet. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { recoveryKeysIn } from '../../../mesh/identity/recovery-key.ts'
 import { createSigningKey } from '../../fixtures/signed-release.ts'
 import { type Finished, output, run } from '../../lab/command.ts'
 import type { Host } from '../../lab/host.ts'
@@ -135,7 +136,9 @@ export class World {
   async type(machine: MachineName, line: string): Promise<string> {
     if (line.startsWith('export ')) this.#exports += `${line}\n`
     const atTerminal = `cd ~admin && ${quote(['runuser', '-u', 'admin', '--', 'script', '-qec', line, '/dev/null'])}`
-    const keys = line.includes('rm -i ') ? 'y\n' : undefined
+    // The reader has stored the recovery key that an earlier command printed.
+    const pasted = line.includes('add-destination') ? recoveryKeysIn(this.printed)[0] : undefined
+    const keys = line.includes('rm -i ') ? 'y\n' : pasted
     const printed = await this.output(machine, machine === 'laptop' ? line : atTerminal, keys)
     this.printed += printed
     return printed

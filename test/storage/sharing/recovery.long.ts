@@ -54,7 +54,8 @@ describeIf(process.arch === 'x64', 'real hosts need x86-64')('a shared volume', 
     await shell('files', 'echo backup > /data/file')
     const outside = site.shop.cluster.outside!
     const { url, credentials } = await serveS3(outside)
-    await skein('backup', 'add-destination', url, '--credentials', outside.write('credentials', credentials))
+    const key = ['--recovery-key-file', outside.write('recovery-key', await site.shop.office.takeRecoveryKey())]
+    await skein('backup', 'add-destination', url, '--credentials', outside.write('credentials', credentials), ...key)
     await skein('volumes', 'backup', 'retail/files')
 
     await shell('files', 'echo clone > /data/file')

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { appendFile, writeFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { syncDirectory } from '../../../../mesh/file/atomic-file.ts'
 import { createRecoveryKey } from '../../../../mesh/identity/recovery-key.ts'
 import { realPathOf } from '../../../cluster/node-record.ts'
+import { recordKeyFile, writeKeyFile } from '../../../cluster/recovery-key-files.ts'
 import { outputFile } from '../../../framework/command/output-file.ts'
 import { askNode, declareDataDirectory, type RunningNodeFlags } from '../../../framework/command/running-node.ts'
 import { declareWait } from '../../../framework/command/standard-flags.ts'
@@ -42,7 +41,7 @@ const rotate: Subcommand<RotateFlags> = {
   examples: {
     'skein keys rotate': 'Switch to new keys now, and retire the old keys after a day.',
     'skein keys rotate --stolen shop-3 --since 12h': 'Remove a stolen node and lock out its keys.',
-    'skein keys rotate --recovery-key-file /media/usb/recovery.key': 'Also create a first or new recovery key.',
+    'skein keys rotate --recovery-key-file /media/usb/recovery.key': 'Also replace the recovery key.',
   },
   declare(command) {
     command
@@ -88,9 +87,9 @@ const rotate: Subcommand<RotateFlags> = {
       await askNode(flags, rotateKeysCall, { ...request, isDryRun: true })
       request.recoveryPublicKey = await saveRecoveryKey(resolve(flags.recoveryKeyFile))
       if (!flags.remote)
-        await appendFile(dataDirectoryAt(flags.dataDir).recoveryKeyPaths, `${resolve(flags.recoveryKeyFile)}\n`, {
-          mode: 0o600,
-        }).catch(({ message }: Error) => context.log.warn(`skein health cannot remind you to move the key: ${message}`))
+        await recordKeyFile(dataDirectoryAt(flags.dataDir), flags.recoveryKeyFile).catch(({ message }: Error) =>
+          context.log.warn(`skein health cannot remind you to move the key: ${message}`),
+        )
     }
     const { warnings } = await askNode(flags, rotateKeysCall, request).catch((error: Error) => {
       if (request.recoveryPublicKey === undefined) throw error
@@ -186,14 +185,11 @@ function assertUsable(flags: RunningNodeFlags, file: string): void {
 
 /** The key is on disk before the cluster uses it. The node gets only the public half, which is returned. */
 async function saveRecoveryKey(path: string): Promise<string> {
-  const { text, publicKey } = createRecoveryKey()
-  try {
-    await writeFile(path, `${text}\n`, { flag: 'wx', mode: 0o600, flush: true })
-    await syncDirectory(dirname(path))
-  } catch (error) {
-    throw new CommandError(`--recovery-key-file ${path} cannot be written: ${(error as Error).message}`)
-  }
-  return publicKey
+  const key = createRecoveryKey()
+  await writeKeyFile(path, key).catch(({ message }: Error) => {
+    throw new CommandError(message)
+  })
+  return key.publicKey
 }
 
 async function printStatus(flags: RunningNodeFlags, { print, output }: CommandContext): Promise<number> {

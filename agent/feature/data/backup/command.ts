@@ -2,9 +2,11 @@ import { existsSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { sizeText } from '../../../../api/schema/size-text.ts'
+import { recoveryKeysIn } from '../../../../mesh/identity/recovery-key.ts'
 import { Damaged } from '../../../../mesh/log/codec/damaged.ts'
 import { nodeName } from '../../../cluster/assignment/flags.ts'
 import { recordMembership } from '../../../cluster/first-start.ts'
+import { recordKeyFile } from '../../../cluster/recovery-key-files.ts'
 import { outputFile } from '../../../framework/command/output-file.ts'
 import {
   askNode,
@@ -29,7 +31,7 @@ import {
   takeSnapshotCall,
 } from './rpc.ts'
 import { snapshotsAmong } from './scheduled/name.ts'
-import { newestFor } from './scheduled/newest.ts'
+import { fingerprintsIn, newestFor } from './scheduled/newest.ts'
 import { settingsSubcommands } from './settings/command.ts'
 import type { Listing } from './shared/snapshots.ts'
 import { scheduleVolumes, volumeScheduleLines } from './volume/command/schedule.ts'
@@ -271,6 +273,13 @@ async function restoreCluster(source: string, flags: RestoreFlags, context: Comm
   const { assignment, revision, generation, file } = restored
   const options = { dataDirectory, join: { replace: false } }
   await recordMembership({ options, directory: dataDirectoryAt(dataDirectory), assignment, log: context.log })
+  // Standard input and pipes leave no copy of the key on this server.
+  if (
+    flags.recoveryKeyFile !== undefined &&
+    !/^\/(dev|proc)\//.test(flags.recoveryKeyFile) &&
+    recoveryKeysIn(key!).length > 0
+  )
+    await recordKeyFile(dataDirectoryAt(dataDirectory), flags.recoveryKeyFile)
   context.print(
     context.output === 'json'
       ? JSON.stringify({ dataDirectory, cluster: assignment.clusterName, revision, generation, file })
@@ -292,9 +301,12 @@ async function restoreFrom(source: string, flags: DestinationFlags, options: Omi
   const opener = decryptionKeyOf(options.recoveryKey)
   const end = isRemote && source.endsWith('.snapshot') ? source.lastIndexOf('/') : source.length
   return visitNamed(source.slice(0, end), flags, async (destination) => {
-    const file =
-      source.slice(end + 1) ||
-      newestFor(opener, await destination.list(), Date.now(), (text) => options.logger.warn(text))
+    const newest = async (): Promise<string> => {
+      const files = await destination.list()
+      const fingerprints = await fingerprintsIn(destination, files, opener)
+      return newestFor(fingerprints, files, Date.now(), (text) => options.logger.warn(text))
+    }
+    const file = source.slice(end + 1) || (await newest())
     const restored = await restoreSnapshot({ ...options, file, read: () => destination.read(file) }).catch(
       (error: Error) => {
         if (!(error instanceof Damaged)) throw error

@@ -6,6 +6,7 @@ import type { Logger } from '../../../../mesh/logger/logger.ts'
 import type { Mesh } from '../../../../mesh/node/index.ts'
 import type { NodeAssignment } from '../../../cluster/assignment/node-assignment.ts'
 import type { OpenCluster } from '../../../cluster/cluster.ts'
+import { findKeyFiles } from '../../../cluster/recovery-key-files.ts'
 import { backupRemovalWarningsCall } from '../../../cluster/rpc.ts'
 import { type AdminHandler, handle } from '../../../framework/admin-rpc.ts'
 import type { DataDirectory } from '../../../framework/data-directory.ts'
@@ -28,6 +29,7 @@ import { servePeerCalls } from './scheduled/peer-rpc.ts'
 import type { SnapshotStatus } from './scheduled/report.ts'
 import type { SnapshotScheduler } from './scheduled/scheduler.ts'
 import { BackupSettings } from './settings/cluster-settings.ts'
+import { firstDestinationGuard, type RecoveryKeyFacts } from './settings/first-destination.ts'
 import type { Sources } from './settings/requests.ts'
 import { destinationRisks } from './settings/risks.ts'
 import { addDestinationCall, removeDestinationCall, showSettingsCall } from './settings/rpc.ts'
@@ -76,6 +78,12 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
   const settings = new BackupSettings({ client, nodeName, flagged, members, practiceKey, isSilent, hasMember, log })
   await settings.synced()
   const tunnels = node.attribution.tunnels(mesh.tunnels, 'backups')
+  const peers = { links: mesh.links, tunnels, members: () => membership.members }
+  const recoveryKey: RecoveryKeyFacts = {
+    publicKey: () => liveKeyring.current.recoveryPublicKey,
+    files: async () => (await findKeyFiles(peers, directory)).found,
+  }
+  localApi.registry.admission.add(firstDestinationGuard(recoveryKey))
   const { clock } = mesh.consensus
   let keeper: SnapshotScheduler | undefined
   const statusListeners = new Set<() => void>()
@@ -116,7 +124,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
       runTransfer: node.attribution.transfers('backups'),
       folder: directory.snapshots,
       dueFile: directory.snapshotDue,
-      peers: { links: mesh.links, tunnels, members: () => membership.members },
+      peers,
       destinations: () => settings.own,
       readKeep: () => confirmedKeep(client),
       recording: () => structure.recording(),
@@ -170,7 +178,7 @@ export async function start(node: Needs): Promise<Started<{ snapshots: SnapshotF
     warnings: () => [...settings.warnings, ...(keeper?.warnings ?? [])],
     risks: () => destinationRisks(settings.all.size),
     metrics: () => metricsOf(keeper?.status.snapshots),
-    admin: adminHandlers({ client, settings, nodeName, members }, open),
+    admin: adminHandlers({ client, settings, nodeName, members, recoveryKey }, open),
   }
 }
 

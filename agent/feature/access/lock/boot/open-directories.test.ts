@@ -143,6 +143,26 @@ describeIf(hasFscrypt, 'needs fscrypt')('encrypting a data directory', () => {
     await expectUnchanged(`process ${writer.pid} writes to`)
   })
 
+  test('converts a file whose path is too long for a system call', async () => {
+    const inDeepFolder = (script: string) => {
+      const descend = `for i in $(seq 20); do mkdir -p ${'d'.repeat(250)}; cd -P ${'d'.repeat(250)}; done`
+      return Bun.spawnSync(['sh', '-ec', `cd ${root}/worker; ${descend}; ${script}`]).stdout.toString()
+    }
+    inDeepFolder('echo deep >file')
+    await start()
+    expect([isOpen(root), inDeepFolder('cat file')]).toEqual([true, 'deep\n'])
+    inDeepFolder(`cd /; rm -r ${root}/worker/${'d'.repeat(250)}`)
+  })
+
+  test('ignores a loop device and a writer that have other files under the same paths', async () => {
+    const script = `mount -t tmpfs none ${root}/worker && cd ${root}/worker && truncate -s 1M row && exec 3>>row &&
+      device=$(losetup --find --show row) && exec 4<$device && losetup --detach $device && echo ready && exec sleep 600`
+    await using other = Bun.spawn(['unshare', '--mount', '--propagation=private', 'sh', '-c', script])
+    expect(Buffer.from((await other.stdout.getReader().read()).value!).toString()).toBe('ready\n')
+    await start()
+    await expectEncrypted()
+  })
+
   test('is not taken for empty while locked, and opens with one damaged header', async () => {
     await start()
     await reboot()

@@ -67,7 +67,7 @@ function declareConversion(command: Command): void {
 }
 
 /** Waits for the conversion, and prints its result. */
-async function follow(flags: RunningNodeFlags, context: CommandContext, advice: string): Promise<number> {
+async function follow(flags: ConversionFlags, context: CommandContext, advice: string): Promise<number> {
   const report = (line: string) => context.output === 'text' && context.print(line)
   report('the trial unlocks succeeded; the encryption continues even if you interrupt this command')
   const { lock, remnants } = flags.remote
@@ -77,7 +77,8 @@ async function follow(flags: RunningNodeFlags, context: CommandContext, advice: 
   if (remnants)
     report(`the disk of ${remnants} cannot discard free blocks, so files that were deleted earlier remain on it`)
   report(advice)
-  report('Keep no copy of the recovery key on this server: it unlocks the disk.')
+  if (flags.recoveryKeyFile !== undefined && !flags.remote)
+    report(`Do not leave ${flags.recoveryKeyFile} on this server: it unlocks the disk.`)
   return 0
 }
 

@@ -1,11 +1,12 @@
 /** Reasons why a directory cannot be encrypted. All paths are resolved. */
 
-import { existsSync, readdirSync, readFileSync, readlinkSync, statfsSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { lockNames } from '../../../../framework/data-directory.ts'
 import { encryptionOf } from '../../../../worker/host/fscrypt.ts'
 import { mountsBelow } from '../../../../worker/host/mount.ts'
 import { diskUsage } from '../../../../worker/volume/filesystem/disk-usage.ts'
+import { loopsBelow } from '../../../data/volumes/index.ts'
 import { canDiscard } from './system-calls.ts'
 
 const ext4Magic = 0xef53
@@ -48,21 +49,25 @@ export function assertUnused(directory: string): void {
   const [mounted] = mountsBelow([directory]).filter((path) => path !== join(directory, lockNames.boot))
   if (mounted !== undefined) throw new Error(mountedReason(mounted))
   const isInside = (path = '') => path.startsWith(`${directory}/`)
-  for (const device of ifPresent(() => readdirSync('/sys/block')) ?? []) {
-    const file = ifPresent(() => readFileSync(`/sys/block/${device}/loop/backing_file`, 'utf8').trim())
-    if (isInside(file)) throw new Error(`${file} is attached to /dev/${device}: detach it`)
-  }
+  const [device] = loopsBelow(directory)
+  if (device !== undefined) throw new Error(`a file in ${directory} is attached to ${device}: detach it`)
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)) {
     for (const descriptor of ifPresent(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
       const file = ifPresent(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`))
-      if (!isInside(file)) continue
+      if (!isInside(file) || !isSameFile(`/proc/${pid}/fd/${descriptor}`, file!)) continue
       const info = ifPresent(() => readFileSync(`/proc/${pid}/fdinfo/${descriptor}`, 'utf8')) ?? ''
       if (/^flags:\t\d*[12]$/m.test(info)) throw new Error(`process ${pid} writes to ${file}: stop it`)
     }
   }
 }
 
-/** Processes and devices disappear at any time. */
+/** A process in another mount namespace can have another file under the same path. A deleted file has nothing to lose. */
+function isSameFile(descriptor: string, path: string): boolean {
+  const [open, named] = [descriptor, path].map((one) => ifPresent(() => statSync(one, { bigint: true })))
+  return open !== undefined && open.dev === named?.dev && open.ino === named.ino
+}
+
+/** Processes disappear at any time. */
 function ifPresent<Value>(read: () => Value): Value | undefined {
   try {
     return read()

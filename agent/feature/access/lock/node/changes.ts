@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createPrivateDirectory } from '../../../../../mesh/identity/private-file.ts'
 import { parseRecoveryKey, type RecoveryKey } from '../../../../../mesh/identity/recovery-key.ts'
+import { noRecoveryKeyReason } from '../../../../cluster/recovery-key-files.ts'
 import { lockNames } from '../../../../framework/data-directory.ts'
 import { removeTree } from '../disk/erase.ts'
 import { fileSystemObstacle, mountedReason, spaceObstacle } from '../disk/obstacles.ts'
@@ -45,8 +46,7 @@ export async function createKey(context: LockContext, recoveryKey: RecoveryKey, 
   const current = await currentRecoveryKey(context)
   if (current === undefined)
     throw new Error('no full peer confirms the recovery key: try again when this node is connected')
-  if (current.publicKey === undefined)
-    throw new Error('this cluster has no recovery key: create one with skein keys rotate --recovery-key-file FILE')
+  if (current.publicKey === undefined) throw new Error(noRecoveryKeyReason)
   if (current.publicKey !== recoveryKey.publicKey)
     throw new Error('this is not the current recovery key of this cluster')
   const diskKey = createDiskKey()

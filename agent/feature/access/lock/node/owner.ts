@@ -17,6 +17,7 @@ import { uncoveredPlaces } from './coverage.ts'
 import { withdraw } from './enrolment.ts'
 import type { LockContext } from './needs.ts'
 import { OwnLock } from './own-lock.ts'
+import { assertKeyMovedAway } from './recovery-key.ts'
 
 /** For the response to reach the command. */
 const restartDelayMs = 200
@@ -101,6 +102,7 @@ export class Owner {
         `this node is already encrypted, and unlocks by ${lock.header.methods.join(', ')}: to require the recovery key at every boot, run skein lock remove for each method`,
       )
     }
+    await assertKeyMovedAway(context)
     const completed = async (header: Header, diskKey: Buffer) => {
       if (wipes === undefined)
         for (const path of lock ? directories : [context.root, ...directories]) assertQuickWipe(path)
@@ -125,7 +127,9 @@ export class Owner {
   async rotate(recoveryKey: string, wipes?: boolean): Promise<void> {
     if (this.#isRestarting) throw new Error('this node is restarting to encrypt its data: try again afterwards')
     assertNoTrial()
-    await this.required().rotate(recoveryKey, wipes)
+    const lock = this.required()
+    await assertKeyMovedAway(this.context)
+    await lock.rotate(recoveryKey, wipes)
     this.#restart()
   }
 

@@ -29,7 +29,11 @@ export type Marks = string | readonly string[]
 
 /** The fingerprints of the snapshots that a key decrypts, oldest first. A key rotation can change the fingerprint. */
 export function clusterFingerprints(opener: DecryptionKey): string[] {
-  return 'clusterSeed' in opener ? keySets(opener).map(clusterFingerprint) : [clusterFingerprint(opener)]
+  if (!('clusterSeed' in opener)) return [clusterFingerprint(opener)]
+  return keySets(opener).flatMap((set) => [
+    ...(set.isRecoveryKeyAdded ? [clusterFingerprint({ ...set, recoveryPublicKey: undefined })] : []),
+    clusterFingerprint(set),
+  ])
 }
 
 export function nameOf(mark: string, takenMs: number, isAfterChange = false): string {

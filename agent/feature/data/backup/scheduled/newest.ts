@@ -1,18 +1,40 @@
-import type { DecryptionKey } from '../archive/encryption.ts'
-import type { StoredFile } from '../destination/destination.ts'
+import { type DecryptionKey, decryptSnapshot } from '../archive/encryption.ts'
+import type { Destination, StoredFile } from '../destination/destination.ts'
 import { clusterFingerprints, snapshotsAmong } from './name.ts'
 
 /** Less than the error of a hardware clock that is set to local time. */
 const toleranceMs = 10 * 60_000
 
-/** The name of the newest snapshot of the cluster that this key belongs to. Throws with advice. */
-export function newestFor(
+/**
+ * The fingerprints under which a key's snapshots are stored. A keyring that was copied before its cluster got a recovery key does not
+ * know the later fingerprint, so it is tried on the newest snapshot of each.
+ */
+export async function fingerprintsIn(
+  destination: Pick<Destination, 'read'>,
+  files: readonly StoredFile[],
   opener: DecryptionKey,
+): Promise<string[]> {
+  const found = clusterFingerprints(opener)
+  if (!('clusterSeed' in opener) || opener.recoveryPublicKey !== undefined) return found
+  for (const [fingerprint, [newest]] of Map.groupBy(snapshotsAmong(files), ({ name }) => name.split('-')[1]!)) {
+    try {
+      for await (const _ of decryptSnapshot(destination.read(newest!.name), opener)) break
+      found.push(fingerprint)
+    } catch {
+      // It is another cluster's, or unreadable. `newestFor` warns if it is the newest.
+    }
+  }
+  return found
+}
+
+/** The name of the newest snapshot with one of these fingerprints. Throws with advice. */
+export function newestFor(
+  fingerprints: readonly string[],
   files: readonly StoredFile[],
   nowMs: number,
   warn?: (text: string) => void,
 ): string {
-  const [newest] = snapshotsAmong(files, clusterFingerprints(opener))
+  const [newest] = snapshotsAmong(files, fingerprints)
   if (newest === undefined) {
     const others = snapshotsAmong(files).length
     throw new Error(

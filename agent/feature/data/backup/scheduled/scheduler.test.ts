@@ -26,7 +26,7 @@ import { scheduleOf } from '../settings/schema.ts'
 import { assignmentOf } from '../test/assignment.ts'
 import { expiresAll, serveLifecycleBucket } from '../test/lifecycle-bucket.ts'
 import { type Opened, openStore } from '../test/open-store.ts'
-import { clusterFingerprint, nameOf } from './name.ts'
+import { clusterFingerprint, clusterFingerprints, nameOf } from './name.ts'
 import { newestFor } from './newest.ts'
 import { servePeerCalls } from './peer-rpc.ts'
 import { hourMs } from './plan.ts'
@@ -151,7 +151,9 @@ test('snapshots after changes are restored first, but neither displace nor delay
   const kept = [...first, ...changes.slice(-3)]
   expect(held()).toEqual([kept, kept])
   expect(last.status.snapshots).toMatchObject({ newest: { name: first.at(-1) }, surplus: undefined })
-  expect(newestFor(recoveryKey, await folderAt(outside).list(), Number.POSITIVE_INFINITY)).toBe(changes.at(-1)!)
+  expect(newestFor(clusterFingerprints(recoveryKey), await folderAt(outside).list(), Number.POSITIVE_INFINITY)).toBe(
+    changes.at(-1)!,
+  )
   await after(19)
   const next = [...kept.slice(1), expect.stringMatching(/Z\.snapshot$/)]
   expect(held()).toEqual([next, next])
@@ -291,8 +293,10 @@ test('a destination gets them when it is there, loses only what is ours and old,
   expect(readdirSync(outside)).toContain(ofDay(1))
 
   const files = await folderAt(outside).list()
-  expect(() => newestFor(recoveryKey, files, beginMs)).toThrow('dated in the future')
-  expect(() => newestFor(createRecoveryKey(), files, beginMs)).toThrow('belong to different clusters')
+  expect(() => newestFor(clusterFingerprints(recoveryKey), files, beginMs)).toThrow('dated in the future')
+  expect(() => newestFor(clusterFingerprints(createRecoveryKey()), files, beginMs)).toThrow(
+    'belong to different clusters',
+  )
   const restore = { file: join(outside, ofDay(9)), dataDirectory: join(root, 'fresh'), nodeName: 'fresh', logger: log }
   expect(await messageOf(restoreSnapshot(restore))).toContain('give --recovery-key-file')
   await restoreSnapshot({ ...restore, recoveryKey: `\ufeff${recoveryKey.text}\r\n` })

@@ -3,6 +3,11 @@
 import { resolve } from 'node:path'
 import { stringify } from 'yaml'
 import { printResult } from '../../../../framework/command/print-result.ts'
+import {
+  declareRecoveryKey,
+  type RecoveryFlags,
+  readRecoveryKey,
+} from '../../../../framework/command/recovery-input.ts'
 import { askNode, type RunningNodeFlags } from '../../../../framework/command/running-node.ts'
 import { readSecretText } from '../../../../framework/command/secret-file.ts'
 import { CommandError, type CommandGroup, type Subcommand } from '../../../../framework/command.ts'
@@ -26,11 +31,11 @@ const settings: Subcommand<RunningNodeFlags> = {
   },
 }
 
-const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }> = {
+const add: Subcommand<RunningNodeFlags & RecoveryFlags & { credentials: string; nodes?: string }> = {
   name: 'add-destination',
   summary: "add an S3 bucket or an SFTP server to the cluster's destinations",
   description:
-    'The credentials are stored in a Secret. Repeat the command to replace them. The first destination also turns volume backups on. No node is restarted. For a directory, use skein install --snapshots.',
+    'The credentials are stored in a Secret. Repeat the command to replace them. The first destination needs the recovery key, to show that you have a copy outside the cluster. It also turns volume backups on. No node is restarted. For a directory, use skein install --snapshots.',
   examples: {
     'skein backup add-destination s3://backups/shop --credentials /root/s3': 'Copy all backups to this bucket.',
     'skein backup add-destination sftp://skein@nas/backups --credentials /root/nas --nodes office-1,office-2':
@@ -41,10 +46,14 @@ const add: Subcommand<RunningNodeFlags & { credentials: string; nodes?: string }
       .argument('<address>', 'sftp://USER@HOST/FOLDER or s3://BUCKET/PREFIX')
       .requiredOption('--credentials <file>', 'file with the credentials, as lines NAME=VALUE')
       .option('--nodes <names>', 'the only nodes that connect to it, separated by commas')
+    declareRecoveryKey(command)
   },
   async run(flags, [address = ''], context) {
     const credentials = await credentialsIn(resolve(flags.credentials))
-    const added = await askNode(flags, addDestinationCall, { address, credentials, nodes: flags.nodes?.split(',') })
+    const request = { address, credentials, nodes: flags.nodes?.split(',') }
+    const { asksForKey } = await askNode(flags, showSettingsCall)
+    const recoveryPublicKey = asksForKey ? (await readRecoveryKey(flags)).publicKey : undefined
+    const added = await askNode(flags, addDestinationCall, { ...request, recoveryPublicKey })
     const { data, isPractice } = await askNode(flags, showSettingsCall)
     if (isPractice) return printResult(context, { address }, `this practice cluster only reads ${address}`)
     const lines = [`backups are copied to ${address} from now on`]

@@ -10,6 +10,7 @@ import type { ExpiryCheck } from '../destination/destination.ts'
 import { withDestination } from '../destination/open.ts'
 import { snapshotsAmong } from '../scheduled/name.ts'
 import type { BackupSettings } from './cluster-settings.ts'
+import { firstDestinationObstacle, type RecoveryKeyFacts } from './first-destination.ts'
 import type { AddedDestination, addDestinationCall, ShownSettings } from './rpc.ts'
 import {
   backupObject,
@@ -26,6 +27,7 @@ export interface Sources {
   settings: BackupSettings
   nodeName: string
   members(): string[]
+  recoveryKey: RecoveryKeyFacts
 }
 
 function refuse(message: string): never {
@@ -38,6 +40,8 @@ const secretFor = (address: string): string =>
 
 const addressOf = (line: string): string => line.trim().split(/\s/, 1)[0]!
 
+const asksForKey = (settings: BackupSettings): boolean => settings.listed.length === 0 && !settings.isPractice
+
 export function showSettings({ settings }: Sources): ShownSettings {
   const data = settings.dataOf(backupObject)
   const listed = settings.listed.map(({ address }) => address.text)
@@ -45,6 +49,7 @@ export function showSettings({ settings }: Sources): ShownSettings {
     data: { ...scheduleValues(data), ...data },
     destinations: [...settings.all].map(([name, nodes]) => ({ name, nodes, isListed: listed.includes(name) })),
     isPractice: settings.isPractice,
+    asksForKey: asksForKey(settings),
   }
 }
 
@@ -53,8 +58,8 @@ export function showSettings({ settings }: Sources): ShownSettings {
  * The cluster's first destination turns volume backups on, unless an administrator has decided about them.
  */
 export async function addDestination(
-  { client, settings, nodeName, members }: Sources,
-  { address: given, credentials, nodes }: RequestOf<typeof addDestinationCall>,
+  { client, settings, nodeName, members, recoveryKey }: Sources,
+  { address: given, credentials, nodes, recoveryPublicKey }: RequestOf<typeof addDestinationCall>,
 ): Promise<AddedDestination> {
   // Under two names, a destination would get each backup twice, and so keep only half the history.
   const spellings = [...settings.listed.map(({ address }) => address.text), ...settings.all.keys()]
@@ -76,6 +81,8 @@ export async function addDestination(
     return problem ? refuse(`destinations: ${problem.message}`) : destinations
   }
   edited(settings.dataOf(backupObject)?.destinations)
+  const obstacle = asksForKey(settings) ? await firstDestinationObstacle(recoveryKey, recoveryPublicKey) : undefined
+  if (obstacle !== undefined) refuse(obstacle)
   const isUsedHere = destination.nodes?.includes(nodeName) ?? true
   const expiry = isUsedHere ? await tryOut({ ...destination.address, credentials: () => values }) : undefined
   // New credentials are never refused. Nor is a bucket with backups, which a restore may need.

@@ -7,6 +7,8 @@ export interface ShownSettings {
   /** `isListed`: in that ConfigMap, and not only by the nodes' flags. */
   destinations: { name: string; nodes: string[]; isListed: boolean }[]
   isPractice: boolean
+  /** A new destination needs the recovery key. Nodes of 0.6.0 leave it out. */
+  asksForKey?: boolean
 }
 
 export interface AddedDestination {
@@ -24,6 +26,7 @@ export const addDestinationCall = adminCall('backup-destination-add', {
   address: field.string,
   credentials: field.record(field.string),
   nodes: field.optional(field.array(field.string)),
+  recoveryPublicKey: field.optional(field.string),
 })
   .logsAs(({ address, nodes }) => ({ destination: withoutCredentials(address), nodes }))
   .returns<AddedDestination>()

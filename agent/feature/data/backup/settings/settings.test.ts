@@ -11,12 +11,14 @@ import { silentLogger as log } from '../../../../../mesh/logger/logger.ts'
 import { MemoryStore } from '../../../../../mesh/store/test/memory.ts'
 import { messageOf } from '../../../../../test/lab/failure.ts'
 import { linesOf } from '../../../../../test/lab/warning-lines.ts'
+import type { KeyFiles } from '../../../../cluster/recovery-key-files.ts'
 import { collectState } from '../../../../framework/state/declaration.ts'
 import { parseAddress } from '../destination/address.ts'
 import { withDestination } from '../destination/open.ts'
 import { expiresAll, serveLifecycleBucket } from '../test/lifecycle-bucket.ts'
 import { announcedStores, announceStores } from '../volume/store/announcement.ts'
 import { BackupSettings } from './cluster-settings.ts'
+import { firstDestinationGuard, type RecoveryKeyFacts } from './first-destination.ts'
 import { destinationGuard } from './guard.ts'
 import { addDestination, removeDestination, showSettings } from './requests.ts'
 import { backupSchema, credentialsSchema } from './schema.ts'
@@ -29,6 +31,9 @@ let localApi: LocalApi
 let client: Client
 let members: string[]
 let settings: BackupSettings
+let keyFiles: KeyFiles[]
+const recoveryKey: RecoveryKeyFacts = { publicKey: () => 'current', files: async () => keyFiles }
+const sourcesNow = () => ({ client, settings, nodeName: 's1', members: () => members, recoveryKey })
 
 const open = (practiceKey?: string) =>
   new BackupSettings({
@@ -50,6 +55,8 @@ beforeEach(async () => {
     checks: collectState(state()).checks,
   })
   localApi.registry.admission.add(destinationGuard(new RbacAuthorizer(rbacSource(localApi.registry))))
+  localApi.registry.admission.add(firstDestinationGuard(recoveryKey))
+  keyFiles = []
   client = localApi.client('system:skein:test')
   await client.resource(namespaces).create({ metadata: { name: 'kube-system' } })
   members = ['s1', 's2']
@@ -145,7 +152,7 @@ test('a command changes only its own keys, and a removed key has its default aga
   await storeSettings(client, { every: '6h', keep: '9' })
   await storeSettings(client, { volumes: undefined, volumeRate: '2M' })
   await settle()
-  const shown = showSettings({ client, settings, nodeName: 's1', members: () => members })
+  const shown = showSettings(sourcesNow())
   expect(shown.data).toEqual({ every: '6h', keep: '9', volumeRate: '2M' })
   expect([settings.schedule, await confirmedKeep(client)]).toEqual([{ everyMs: 6 * 3600_000, keep: 9 }, 9])
   await write('skein-backup', { every: 'never' })
@@ -195,8 +202,8 @@ test('the loss of the last destination is announced, and reported until there is
 })
 
 test('the commands add and remove a destination, also for a node that is down', async () => {
-  const sources = { client, settings, nodeName: 's1', members: () => members }
-  const request = { address: 's3://backups/shop', credentials: s3, nodes: ['s2'] }
+  const sources = sourcesNow()
+  const request = { address: 's3://backups/shop', credentials: s3, nodes: ['s2'], recoveryPublicKey: 'current' }
   const announced = async () => announcedStores(await client.resource(nodes).get('s2'))
   expect(await messageOf(addDestination(sources, { ...request, nodes: ['s9'] }))).toContain('s9 is not a full peer')
   await addDestination(sources, request)
@@ -226,7 +233,25 @@ test('an unknown node of a destination is named, although another node serves it
 })
 
 const add = (address: string, credentials: Record<string, string> = s3, nodes = ['s2']) =>
-  addDestination({ client, settings, nodeName: 's1', members: () => members }, { address, credentials, nodes })
+  addDestination(sourcesNow(), { address, credentials, nodes, recoveryPublicKey: 'current' })
+
+test('only the first destination needs the recovery key, and waits until its file has left the servers', async () => {
+  const addWith = (address: string, recoveryPublicKey?: string) =>
+    addDestination(sourcesNow(), { address, credentials: s3, nodes: ['s2'], recoveryPublicKey })
+  keyFiles = [{ node: 's2', paths: ['/root/key'] }]
+  expect(await messageOf(addWith('s3://first', 'current'))).toContain('still in /root/key on s2')
+  expect(await messageOf(write('skein-backup', { destinations: bucket }))).toContain('still in /root/key on s2')
+  await write('skein-backup', { keep: '9' })
+  keyFiles = []
+  expect(await messageOf(addWith('s3://first'))).toContain('needs the recovery key')
+  expect(await messageOf(addWith('s3://first', 'other'))).toContain('not the current recovery key')
+  expect((await client.resource(secrets, 'kube-system').list()).items).toEqual([])
+  await addWith('s3://first', 'current')
+  await settle()
+  keyFiles = [{ node: 's2', paths: ['/root/new-key'] }]
+  await addWith('s3://second')
+  await write('skein-backup', { destinations: bucket })
+})
 
 test.each([
   ['a new cluster', async () => {}, 'true'],

@@ -7,7 +7,7 @@ import { type ReplicatedVolume, replicatedVolumes, volumeDriver } from '../../..
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Clock } from '../../../../../mesh/clock/clock.ts'
-import { activeKeyId } from '../../../../../mesh/identity/keys/key-sets.ts'
+import { keyIdOf, usedKeySets } from '../../../../../mesh/identity/keys/key-sets.ts'
 import type { LiveKeyring } from '../../../../../mesh/identity/keys/live-keyring.ts'
 import type { Logger } from '../../../../../mesh/logger/logger.ts'
 import { Reconciler, type Requeue } from '../../../../framework/reconciler.ts'
@@ -101,12 +101,14 @@ export class StructureWatch {
 
   #structure(): string {
     const { settings, liveKeyring, nodes } = this.#options
+    const active = usedKeySets(liveKeyring.current).at(-1)!
     const all = this.#volumes.list()
     // An informer would poll for as long as the kind is not installed.
     if (all.some(({ spec }) => spec?.csi?.driver === volumeDriver)) this.#replicated ??= this.#watch(replicatedVolumes)
     return structureOf({
       nodes: nodes(),
-      keyId: activeKeyId(liveKeyring.current),
+      // An added recovery key opens no earlier snapshot.
+      keyId: active.isRecoveryKeyAdded ? `${keyIdOf(active)} ${active.recoveryPublicKey}` : keyIdOf(active),
       settings: [settings.versions, [...settings.all.keys()]],
       volumes: localVolumes(
         all,

@@ -1,15 +1,9 @@
 import type { Keyring } from '../../../../../../mesh/identity/keyring.ts'
-import {
-  deriveKey,
-  keyIdOf,
-  keySets,
-  keySetWithId,
-  usedKeySets,
-} from '../../../../../../mesh/identity/keys/key-sets.ts'
+import { deriveKey, keyIdOf, keySetWithId, usedKeySets } from '../../../../../../mesh/identity/keys/key-sets.ts'
 import type { LiveKeyring } from '../../../../../../mesh/identity/keys/live-keyring.ts'
 import { encryptSnapshot } from '../../archive/encryption.ts'
 import type { Destination } from '../../destination/destination.ts'
-import { clusterFingerprint } from '../../scheduled/name.ts'
+import { clusterFingerprint, clusterFingerprints } from '../../scheduled/name.ts'
 import { folderFile, passwordFile, splitKeyId, volumesFolder, withKeyId } from '../model/backup.ts'
 import { collect } from '../restic/files.ts'
 
@@ -62,7 +56,7 @@ export async function readPasswordFiles(
 }
 
 /** The folder of the repositories, which no key rotation changes. */
-export const repositoriesFolder = (keyring: Keyring): string => volumesFolder(clusterFingerprint(keySets(keyring)[0]!))
+export const repositoriesFolder = (keyring: Keyring): string => volumesFolder(clusterFingerprints(keyring)[0]!)
 
 /** Stores every password, encrypted like a snapshot, in the folder that the current recovery key leads to. */
 export async function storePasswords(destination: Destination, keyring: Keyring): Promise<void> {
