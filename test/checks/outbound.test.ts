@@ -21,6 +21,7 @@ const exceptions: Record<string, string[]> = {
     'agent/framework/admin-socket/client.ts',
     'agent/framework/status.ts',
     'agent/network/services/health-checks.ts',
+    'agent/worker/runtime/shim-client.ts',
     'agent/worker/runtime/socket-session.ts',
     'api/server/tls/terminator.ts',
     'mesh/mirror/service/client.ts',
