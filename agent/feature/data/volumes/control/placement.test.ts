@@ -56,6 +56,18 @@ test('an uncordon cancels a slow handover, and an unused volume leaves a cordone
   expect((await scene.volume()).status).toMatchObject({ epoch: 3, primary: 'node-1' })
 })
 
+test('the handover of a drain begins while the evicted pod is still stopping', async () => {
+  scene = await VolumeScene.start()
+  await scene.run('mirrored')
+  scene.isStalled = true
+  await scene.patch(pods, 'db-0', { metadata: { finalizers: ['example.com/slow-stop'] } })
+  await scene.patch(nodes, 'node-0', { spec: { unschedulable: true } })
+  await scene.pass(3)
+  expect((await scene.volume()).status.handover).toBeUndefined()
+  await scene.drain('node-0')
+  expect([await scene.podNode(), (await scene.volume()).status.handover]).toEqual(['node-0', { to: 'node-1' }])
+})
+
 const setHolder = (node: string, state: string) =>
   scene.patch(nodes, node, { metadata: { annotations: { [capabilitiesAnnotation]: `volume-holder=${state}` } } })
 

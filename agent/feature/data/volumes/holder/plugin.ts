@@ -99,7 +99,9 @@ export interface VolumeHooks {
   /** Called last in every run: after each change of the Volume or of its users, `wake`, or the returned delay. */
   reconcile?(): Requeue | Promise<Requeue>
   /** Asked while `seal` is set. Once a plug-in says that `to` has everything on disk, the holder sets `handover.flushed`. */
-  isFlushed?(to: string): boolean | Promise<boolean>
+  isFlushed?(to: string): boolean
+  /** Called when this plug-in's `isFlushed` is true, while the holder stores that. The handover does not wait for it. */
+  handingOver?(): void
   report?(): Partial<HolderReport> | Promise<Partial<HolderReport>>
   /** The version from which `data` descends, or from which it would be created. The image is mounted. */
   version?(): Promise<PlaceVersion>

@@ -82,10 +82,10 @@ export async function finishHandover(held: HeldState): Promise<void> {
   }
   if (!held.seal || handover?.flushed) return
   if (!handover) return endForgottenHandover(held, epoch)
-  for (const hooks of held.hooks ?? []) {
-    if (await hooks.isFlushed?.(handover.to))
-      await held.update((state) => markFlushed(state, { epoch, to: handover.to }))
-  }
+  const flushed = held.hooks?.find((hooks) => hooks.isFlushed?.(handover.to))
+  if (!flushed) return
+  flushed.handingOver?.()
+  await held.update((state) => markFlushed(state, { epoch, to: handover.to }))
 }
 
 /** A restored cluster does not know of the handover. It is cancelled if no other holder has taken over. */

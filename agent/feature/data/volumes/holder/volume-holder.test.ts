@@ -1,9 +1,11 @@
-import { afterEach, beforeEach, expect, setDefaultTimeout, test } from 'bun:test'
+import { afterEach, beforeEach, expect, setDefaultTimeout, spyOn, test } from 'bun:test'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { output } from '../../../../../test/lab/command.ts'
+import { testIf } from '../../../../../test/lab/conditional.ts'
 import { failureOf } from '../../../../../test/lab/failure.ts'
+import { canGrowOnline } from '../image/ext4/filesystem.ts'
 import { imageFileIn } from '../image/image-file.ts'
 import { loopsBelow } from '../image/loop.ts'
 import { publishedFreeBytes } from './decisions.ts'
@@ -123,6 +125,27 @@ test('copies grow first, and the image outlives its Volume until it is purged', 
   await scene.node.purge('v')
   expect(scene.images.list()).toEqual([])
 })
+
+testIf(!canGrowOnline(), 'needs a process without CAP_SYS_RESOURCE')(
+  'a failed offline growth leaves the volume usable, and is repeated after a minute',
+  async () => {
+    await runWith({ populated: false, copies: [] }, { filesystem: 'ext4', sizeBytes: 2 ** 25 })
+    writeFileSync(`${mountPath()}/orders`, 'kept')
+    const programs = await scene.images.host.programs()
+    const broken = spyOn(scene.images.host, 'programs').mockResolvedValue({ ...programs, resize2fs: ['false'] })
+    await runWith(scene.state, { sizeBytes: 2 ** 26 })
+    expect((await scene.run())?.error).toContain('false')
+    broken.mockRestore()
+    await scene.run()
+    expect([readFileSync(`${mountPath()}/orders`, 'utf8'), scene.state.capacityBytes]).toEqual(['kept', 2 ** 25])
+
+    const now = performance.now.bind(performance)
+    using _later = spyOn(performance, 'now').mockImplementation(() => now() + 60_000)
+    const report = await scene.run()
+    expect([readFileSync(`${mountPath()}/orders`, 'utf8'), scene.state.capacityBytes]).toEqual(['kept', 2 ** 26])
+    expect([report?.error, report!.usableBytes! > 2 ** 25]).toEqual([undefined, true])
+  },
+)
 
 test('a volume in the trash is closed, and returns whole once it has its reservation', async () => {
   const [trashedAt, orders] = ['2030-01-01T00:00:00Z', randomBytes(2 ** 18)]

@@ -104,11 +104,12 @@ export class MirroredVolume implements VolumeHooks {
 
   isFlushed(to: string): boolean {
     const { status, state, held, note } = this.#side
-    const isFlushed =
-      status?.role === 'primary' && isInSync(status, note) && !held.image.isMounted && isCurrentPeer(state, to)
-    // Beside the Volume's update. It only shortens the successor's resync.
-    if (isFlushed) void succeeds(this.#side.request('clearIntents', {}))
-    return isFlushed
+    return status?.role === 'primary' && isInSync(status, note) && !held.image.isMounted && isCurrentPeer(state, to)
+  }
+
+  /** Without write intents, the successor's first resync compares nothing. After a failure it only takes longer. */
+  handingOver(): void {
+    if (this.#side.status) void succeeds(this.#side.request('clearIntents', {}))
   }
 
   force(): Promise<{ epoch: number }> {

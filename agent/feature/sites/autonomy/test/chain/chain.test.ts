@@ -30,6 +30,7 @@ const rare = new Set([
     'late-grant',
     'no-volumes',
     'mirror-from-copy',
+    'mirror-class-mirrored',
     'mirror-primary-disk-error',
     'mirror-leave-without-quorum',
     'mirror-split-brain',

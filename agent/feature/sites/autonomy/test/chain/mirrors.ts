@@ -92,6 +92,7 @@ export class MirrorProcess {
       else if (name === 'leave') await this.#leave(model)
       else if (name === 'grow') await this.#grow(model, parameters.sizeBytes)
       else if (name === 'check') this.#startCheck(parameters.fromRegion)
+      else if (name === 'clearIntents') server.world.note('write intents cleared', server.name)
       else if (name === 'close') {
         if (model.role === 'primary' && this.#image!.isMounted && server.volumeUsers.length > 0)
           server.world.fail('no I/O error reaches a pod', server.name)

@@ -101,9 +101,18 @@ export const mirrorLife: Record<string, History> = {
     if (shop.volume!.status.primary !== primary.name) shop.world.fail('a protected copy does not fail over', '')
     await allowMirrors(shop, true)
   }, asCopy),
-  'class-mirrored': mirrorHistory(({ shop }) => shop.primary.shutDown('reboot'), {
-    deploy: (shop) => shop.deploy('mirrored'),
-  }),
+  'class-mirrored': mirrorHistory(
+    async ({ shop, primary }) => {
+      await primary.shutDown('reboot')
+      await expectWithin(
+        shop,
+        60,
+        'a handover clears the write intents',
+        () => shop.world.counts['write intents cleared'],
+      )
+    },
+    { deploy: (shop) => shop.deploy('mirrored') },
+  ),
   'first-start-with-power-cut': mirrorHistory(async () => {}, {
     deploy(shop) {
       cutAtStep(shop, shop.world.random.below(36))
