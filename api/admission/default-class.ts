@@ -69,11 +69,13 @@ function chooseBuiltIn(view: ClusterView, object: ApiObject): void {
   if (isProtected) object.metadata.annotations = { ...object.metadata.annotations, [classDefaultedAnnotation]: 'true' }
 }
 
-/** The class is permanent, so a site that has one server or none may get it too. A site of edge nodes holds only folders. */
+/**
+ * A PVC with a selector, a block mode or attributes gets the protected class too, which waits and says why. A folder would ignore them.
+ * The class is permanent, so a site that has one server or none may get it too. A site of edge nodes holds only folders.
+ */
 function canProtect(view: ClusterView, { metadata, spec = {} }: PersistentVolumeClaim, site?: string): boolean {
   const isEphemeral = metadata?.ownerReferences?.some(({ kind, controller }) => kind === 'Pod' && controller)
-  if ((isEphemeral && !spec.dataSource && !spec.dataSourceRef) || spec.volumeName || spec.selector) return false
-  if (spec.volumeMode === 'Block' || spec.volumeAttributesClassName) return false
+  if ((isEphemeral && !spec.dataSource && !spec.dataSourceRef) || spec.volumeName) return false
   const members = site ? view.list(nodes).filter((node) => siteOf(node) === site) : []
   if (members.length > 0 && members.every(isEdgeNode)) return false
   return view.get(storageclasses, '', protectedClassName)?.object.provisioner === volumeDriver

@@ -101,7 +101,7 @@ function refusalOf({ spec }: PersistentVolumeClaim, storageClass: StorageClass):
   if (problem) return `The StorageClass ${name} is invalid: ${problem.field}: ${problem.message}`
   if (spec?.volumeMode === 'Block') return `The class ${name} does not support block volumes: use volumeMode Filesystem`
   if (spec?.selector)
-    return 'A PVC with a selector binds only to an existing PersistentVolume: remove spec.selector for a new one'
+    return 'A PVC with a selector binds only to an existing PersistentVolume of its class: name the class of that volume, or remove spec.selector for a new one'
   if (spec?.volumeAttributesClassName)
     return `The class ${name} has no attributes: remove spec.volumeAttributesClassName`
   return undefined

@@ -84,6 +84,13 @@ test.each([{ freeBytes: 0 }, { lacksFilesystem: 'ext4' }])(
   },
 )
 
+test('a default PVC with a selector waits and says why, instead of getting an empty folder', async () => {
+  await start('a', 'a')
+  await scene.addClaim('data', undefined, { selector: { matchLabels: { share: 'photos' } } })
+  await scene.pass(5)
+  expect(await scene.events()).toContain('ProvisioningFailed: A PVC with a selector binds only to an existing')
+})
+
 test('a default PVC prefers the site with two servers, and does not wait for one that is down', async () => {
   await start('b', 'a', 'a')
   await publish('node-2', [])
