@@ -92,6 +92,11 @@ test('one command mirrors a folder, and protect --all keeps the addresses and co
   try {
     await cluster.start()
     await kubectl('create --validate=false -f -', application)
+    await shop.until('a dry run names the folder that it skips', async () =>
+      (await first.ask('volumes', 'convert', '--all', '--dry-run')).includes(
+        'skip default/data, because it has chosen',
+      ),
+    )
     // A folder as a single server gives it by default.
     await kubectl('annotate pvc data skein.local/class-chosen-')
     const atNode = `${shop.addressOf(first)}:8080`

@@ -75,10 +75,11 @@ export async function start({
       handle(definitionsCall, async () => ({
         created: await (await import('../snapshot/install.ts')).installSnapshotApi(context.client),
       })),
-      handle(conversionCandidatesCall, async () => ({
-        requests: (await import('../convert/candidates.ts')).conversionCandidates(localApi.registry.view()),
-        isUpgradeConfirmed: cluster.levels.isConfirmed,
-      })),
+      handle(conversionCandidatesCall, async () => {
+        // Until then, a conversion gives a btrfs volume.
+        if (!context.isUpgraded()) throw new AdminRefusal('--all needs a confirmed upgrade: run skein upgrade confirm')
+        return (await import('../convert/candidates.ts')).planConversions(localApi.registry.view())
+      }),
       handle(cancelConversionCall, async ({ pvc }) => (await conversions()).cancel(context, pvc)),
       handle(convertCall, async function* (request, signal) {
         yield* asRefusals((await conversions()).convert(context, request, signal))

@@ -7,7 +7,7 @@ import {
   usageStatus,
 } from '../../../../framework/command.ts'
 import {
-  type ConvertRequest,
+  type ConversionPlan,
   cancelConversionCall,
   cloneCall,
   conversionCandidatesCall,
@@ -31,36 +31,44 @@ const definitions: Subcommand<RunningNodeFlags> = {
   },
 }
 
-type ConvertFlags = RunningNodeFlags & { all?: boolean; class?: string; size?: string; cancel?: boolean }
+type ConvertFlags = RunningNodeFlags & {
+  all?: boolean
+  class?: string
+  size?: string
+  cancel?: boolean
+  dryRun?: boolean
+}
 
 /** Empty for `--cancel`. */
-async function conversionsOf(flags: ConvertFlags, pvc: string | undefined): Promise<ConvertRequest[]> {
+async function conversionsOf(flags: ConvertFlags, pvc: string | undefined): Promise<ConversionPlan> {
   const { all = false, class: storageClass, size, cancel = false } = flags
   if (all === (pvc !== undefined)) throw new CommandError('give either a PVC or --all', usageStatus)
   if ((all && cancel) || ((all || cancel) && (storageClass ?? size) !== undefined))
     throw new CommandError(`${all ? '--all' : '--cancel'} cannot be combined with the other flags`, usageStatus)
-  if (cancel) return []
-  if (pvc !== undefined) return [{ pvc, storageClass, size }]
-  const { requests, isUpgradeConfirmed } = await askNode(flags, conversionCandidatesCall)
-  if (isUpgradeConfirmed) return requests
-  throw new CommandError('--all needs a confirmed upgrade: run skein upgrade confirm')
+  if (pvc === undefined) return askNode(flags, conversionCandidatesCall)
+  return { requests: cancel ? [] : [{ pvc, storageClass, size }], skipped: [] }
 }
 
+const skippedLines = ({ skipped }: ConversionPlan): string[] =>
+  skipped.map(({ pvc, reason }) => `skip ${pvc}, because ${reason}`)
+
 /** One PVC's obstacle does not keep the others from being converted. */
-async function convertAll(flags: ConvertFlags, requests: ConvertRequest[], context: CommandContext): Promise<number> {
+async function convertAll(flags: ConvertFlags, plan: ConversionPlan, context: CommandContext): Promise<number> {
+  const { requests, skipped } = plan
   const isText = context.output !== 'json'
   const converted: string[] = []
   const failed: { pvc: string; error: string }[] = []
+  const print = (line: string): void => void (isText && context.print(line))
+  skippedLines(plan).forEach(print)
   for (const request of requests) {
     const { pvc } = request
-    const print = (line: string): void => void (isText && context.print(line))
     print(`converting ${pvc}`)
     await follow(nodeItems(flags, convertCall, request), { ...context, print }).then(
       () => converted.push(pvc),
       ({ message }: Error) => failed.push({ pvc, error: message }),
     )
   }
-  if (!isText) context.print(JSON.stringify({ converted, failed }))
+  if (!isText) context.print(JSON.stringify({ converted, failed, skipped }))
   else if (requests.length === 0) context.print('no PVC needs a conversion')
   if (failed.length === 0) return 0
   const reasons = failed.map(({ pvc, error }) => `${pvc}: ${error}`).join('; ')
@@ -95,21 +103,22 @@ const convert: Subcommand<ConvertFlags> = {
       .option('--cancel', 'stop a running conversion, and keep the former volume')
   },
   async preview(flags, [given]) {
-    const requests = await conversionsOf(flags, given)
-    if (requests.length === 0) return []
+    const plan = await conversionsOf(flags, given)
+    if (plan.requests.length === 0) return flags.dryRun ? skippedLines(plan) : []
     return [
       `restart the pods that use ${given ?? 'these PVCs'} once, even if a PodDisruptionBudget never allows that`,
       `enforce ${flags.size ? `a size of ${flags.size}` : "the PVC's size, or twice the data of a folder if that is more"}`,
-      ...requests.map(
+      ...plan.requests.map(
         ({ pvc, storageClass }) =>
           `replace the volume of ${pvc} with a new one${storageClass ? ` of the class ${storageClass}` : ''}, which cannot be undone`,
       ),
+      ...skippedLines(plan),
     ]
   },
   async run(flags, [pvc], context) {
-    const requests = await conversionsOf(flags, pvc)
-    if (pvc === undefined) return convertAll(flags, requests, context)
-    if (requests[0]) return follow(nodeItems(flags, convertCall, requests[0]), context)
+    const plan = await conversionsOf(flags, pvc)
+    if (pvc === undefined) return convertAll(flags, plan, context)
+    if (plan.requests[0]) return follow(nodeItems(flags, convertCall, plan.requests[0]), context)
     await askNode(flags, cancelConversionCall, { pvc })
     const text = `the conversion of ${pvc} is cancelled`
     context.print(context.output === 'json' ? JSON.stringify({ pvc, cancelled: true }) : text)

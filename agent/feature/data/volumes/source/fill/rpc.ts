@@ -21,11 +21,13 @@ export const convertCall = adminCall('volumes-convert', {
   .streams<FillUpdate>()
 export type ConvertRequest = RequestOf<typeof convertCall>
 
-/** A conversion before the upgrade from release 0.6.0 is confirmed gives a btrfs volume. */
-export const conversionCandidatesCall = adminCall('volumes-convert-candidates').returns<{
+export interface ConversionPlan {
   requests: ConvertRequest[]
-  isUpgradeConfirmed: boolean
-}>()
+  /** The folders and btrfs volumes that stay as they are. */
+  skipped: { pvc: string; reason: string }[]
+}
+
+export const conversionCandidatesCall = adminCall('volumes-convert-candidates').returns<ConversionPlan>()
 
 export const cancelConversionCall = adminCall('volumes-convert-cancel', { pvc: field.string })
   .logs('pvc')
