@@ -13,6 +13,9 @@ export const imageFileIn = (directory: string): string => join(directory, 'image
 /** The FUSE file below a loop device. */
 export const deviceFileIn = (directory: string): string => join(directory, 'mirror-device')
 
+/** The mirror process's metadata of an image without a mirror. */
+export const aloneFileIn = (directory: string): string => join(directory, 'alone')
+
 /** The files that the mirror process opens for a mirror. */
 export const filesOf = ({ directory, record }: Pick<ImageFile, 'directory' | 'record'>): VolumeFiles => ({
   image: imageFileIn(directory),
@@ -89,10 +92,13 @@ export abstract class ImageFile {
   }
 
   async diskUsage(): Promise<DiskUsage> {
-    const { image, store } = filesOf(this)
+    const { image, store, metadata } = filesOf(this)
     const { size, blocks } = await stat(image)
     const snapshotBytes = store ? (await stat(store)).blocks * 512 : 0
-    return { fileBytes: size, allocatedBytes: blocks * 512 + snapshotBytes, snapshotBytes }
+    // An image has the metadata of a mirror, that of a primary without one, both or neither.
+    const found = await Promise.allSettled([metadata, aloneFileIn(this.directory)].map((path) => stat(path)))
+    const metadataBlocks = found.reduce((sum, one) => sum + (one.status === 'fulfilled' ? one.value.blocks : 0), 0)
+    return { fileBytes: size, allocatedBytes: (blocks + metadataBlocks) * 512 + snapshotBytes, snapshotBytes }
   }
 
   /** Creates the files, or grows them for a claim of this size. */

@@ -84,7 +84,7 @@ export interface StreamId {
 
 export interface DiskUsage {
   fileBytes: number
-  /** The space that the image takes on the host, including `snapshotBytes`. */
+  /** The space that the image takes on the host, including `snapshotBytes` and the mirror's metadata. */
   allocatedBytes: number
   snapshotBytes?: number
 }

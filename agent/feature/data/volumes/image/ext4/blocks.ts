@@ -1,6 +1,6 @@
 /** An ext4 image's blocks and snapshots, which only the mirror process touches. */
 import { stat } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { rangeOf } from '../../../../../../mesh/mirror/message.ts'
 import type { ResultOf, SnapshotRequests, VolumeStatus } from '../../../../../../mesh/mirror/service/control.ts'
 import { createMetadata, readHeader } from '../../../../../../mesh/mirror/service/metadata.ts'
@@ -8,7 +8,7 @@ import { combinedBytes } from '../../../../../../mesh/mirror/snapshots/areas.ts'
 import { decodeChanges, type Window } from '../../../../../../mesh/mirror/snapshots/changes.ts'
 import type { Point } from '../../../../../../mesh/mirror/snapshots/snapshots.ts'
 import type { ImageHost } from '../image.ts'
-import { deviceFileIn, filesOf, type ImageFile } from '../image-file.ts'
+import { aloneFileIn, deviceFileIn, filesOf, type ImageFile } from '../image-file.ts'
 import { blockBytes, parseSuperblock, type Superblock } from './filesystem.ts'
 
 const windowBytes = 2 ** 20
@@ -31,7 +31,7 @@ export class Blocks {
   /** Opens an image that has no mirror as a primary that is alone for good, or passes the file's new size on. */
   async open(): Promise<void> {
     const { directory } = this.image
-    const files = { ...filesOf(this.image), metadata: join(directory, 'alone') }
+    const files = { ...filesOf(this.image), metadata: aloneFileIn(directory) }
     const sizeBytes = combinedBytes((await stat(files.image)).size)
     const control = await this.process.start()
     if (this.status) return control.request('grow', this.#name, { sizeBytes })

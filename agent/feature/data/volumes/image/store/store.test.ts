@@ -26,7 +26,14 @@ test('a full volume can be snapshotted, emptied and grown, and takes only the sp
   const image = await images.mounted('a')
   await image.createData()
   const allocatedMib = async () => (await image.diskUsage()).allocatedBytes / mib
-  expect(await allocatedMib()).toBeLessThan(1)
+  const onDisk = await runDiskProgram([
+    'du',
+    '-ck',
+    ...['image', 'snapshots', 'alone'].map((name) => join(image.directory, name)),
+  ])
+  const emptyMib = await allocatedMib()
+  expect(emptyMib).toBeCloseTo(Number(/(\d+)\ttotal/.exec(onDisk)![1]) / 1024, 0)
+  expect(emptyMib).toBeLessThan(5)
   const fill = () => runDiskProgram(['dd', 'if=/dev/urandom', `of=${image.dataPath}/file`, 'bs=1M', 'count=40'])
   expect(await messageOf(fill())).toContain('No space left')
   await image.snapshot('full')
@@ -40,7 +47,7 @@ test('a full volume can be snapshotted, emptied and grown, and takes only the sp
   }
   await until('the snapshot has the file', async () => (await image.usage()).snapshotBytes! > 20 * mib)
   await image.deleteSnapshot('full')
-  await until('the space has returned', async () => (await allocatedMib()) < 2)
+  await until('the space has returned', async () => (await allocatedMib()) < emptyMib + 2)
   await image.allocate(64 * mib)
   if (!(await image.resize(64 * mib))) await image.unmount().then(() => image.mount())
   await fill()
