@@ -35,6 +35,7 @@ import { logIdOf } from './log-id.ts'
 import { plugins as starters } from './plugins.ts'
 import { startStorageNetwork } from './storage-network.ts'
 import { supportPublisher } from './support.ts'
+import { mirrorNotUpgraded } from './warnings.ts'
 
 export interface Engine {
   context: HolderContext
@@ -161,6 +162,7 @@ export async function startEngine(node: HolderNeeds, hasCrd: boolean): Promise<E
       ...handoverWarnings(context),
       ...shares.warnings,
       ...forecast.warnings,
+      ...(mirrorProcess.upgradeError ? [mirrorNotUpgraded(mirrorProcess.upgradeError)] : []),
     ],
     volumes,
     async stop() {

@@ -28,6 +28,20 @@ export const storageNetworkMissing = defineWarning(
   (network: string) => ({ text: `this server has no working interface in the storage network ${network}` }),
 )
 
+export const mirrorNotUpgraded = defineWarning(
+  {
+    code: 'mirror-not-upgraded',
+    severity: 'warning',
+    scope: 'node',
+    causedBy: ['disk-failed'],
+    summary:
+      "The process that serves the node's replicated volumes could not switch to the agent's release. The volumes keep working.",
+    remedy:
+      'Correct the stated cause before the next upgrade. Skein tries again at least once an hour, and when it restarts.',
+  },
+  (reason: string) => ({ text: `the mirror process still runs another release than the agent: ${reason}` }),
+)
+
 export const volumesOutgrowDisk = defineWarning(
   {
     code: 'volumes-outgrow-disk',

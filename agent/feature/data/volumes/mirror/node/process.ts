@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { Backoff } from '../../../../../../mesh/clock/backoff.ts'
 import { within } from '../../../../../../mesh/clock/deadline.ts'
 import { KeyedMutex } from '../../../../../../mesh/concurrency/keyed-mutex.ts'
 import type { Logger } from '../../../../../../mesh/logger/logger.ts'
@@ -36,18 +37,30 @@ export class MirrorProcess {
   /** As last reported. It stays while the process is being upgraded. */
   #volumes: Record<string, VolumeStatus> = {}
   readonly #mutex = new KeyedMutex()
-  readonly #build = String(statSync('/proc/self/exe').ino)
-  #hasTriedUpgrade = false
+  /** An attempt pauses the writes of all volumes, for seconds if a disk is slow. */
+  readonly #upgradePauses = new Backoff({ firstMs: probeEveryMs, maxMs: 3_600_000, factor: 4 })
+  #nextUpgradeMs = 0
+  #upgradeError: string | undefined
   readonly #supervisor = new Reconciler({
     reconcile: () => this.#supervise(),
     failed: ({ message }) => this.log.warn('the mirror process has a problem; trying again', { error: message }),
     retry: { firstMs: 250, maxMs: probeEveryMs },
   })
 
+  /** @param program The installed file may have been replaced by another release, so the default is the agent's own executable. */
   constructor(
     private readonly directory: string,
     private readonly log: Logger,
+    private readonly program = {
+      executable: `/proc/${process.pid}/exe`,
+      build: String(statSync('/proc/self/exe').ino),
+    },
   ) {}
+
+  /** Why the running process still has another build. */
+  get upgradeError(): string | undefined {
+    return this.#control && this.#control.status.build !== this.program.build ? this.#upgradeError : undefined
+  }
 
   get volumes(): Readonly<Record<string, VolumeStatus>> {
     return this.#control?.status.volumes ?? this.#volumes
@@ -77,7 +90,7 @@ export class MirrorProcess {
     if (control) {
       control.onChange = (name) => this.onChange(name)
       void control.ended.then(() => this.#lose(control))
-      this.#supervisor.wakeAfter(control.status.build === this.#build ? probeEveryMs : 0)
+      this.#supervisor.wakeAfter(control.status.build === this.program.build ? probeEveryMs : 0)
     }
     for (const name of names) this.onChange(name)
     return control
@@ -126,22 +139,24 @@ export class MirrorProcess {
     throw new Error(`the mirror process did not start: ${errors() || 'an earlier one is still ending'}`)
   }
 
-  /** The installed file may have been replaced by another release, so this names the agent's own executable. */
   #command(): { executable: string; argv: string[] } {
     const script = isCompiled ? [] : [join(import.meta.dir, '../../../../../main.ts')]
-    return {
-      executable: `/proc/${process.pid}/exe`,
-      argv: [processName, ...script, socketIn(this.directory), this.#build],
-    }
+    const { executable, build } = this.program
+    return { executable, argv: [processName, ...script, socketIn(this.directory), build] }
   }
 
   async #supervise(): Promise<Requeue> {
     const control = await this.attach()
     if (!control) return
-    if (control.status.build !== this.#build && !this.#hasTriedUpgrade) {
-      this.#hasTriedUpgrade = true
+    if (control.status.build !== this.program.build && performance.now() >= this.#nextUpgradeMs) {
+      this.#nextUpgradeMs = performance.now() + this.#upgradePauses.nextMs()
       this.log.info('upgrading the mirror process')
-      await this.#mutex.run('process', () => this.#unlessHung(control.upgrade(this.#command())))
+      try {
+        await this.#mutex.run('process', () => this.#unlessHung(control.upgrade(this.#command())))
+      } catch (error) {
+        this.#upgradeError = (error as Error).message
+        throw error
+      }
     } else await this.#unlessHung(control.exitIfIdle())
     return probeEveryMs
   }
