@@ -1,10 +1,11 @@
-/** A pod with two protected volumes loses no acknowledged write, whichever process or cable fails. */
+/** A pod with two protected volumes loses no acknowledged write, whichever process or cable fails, also after a key rotation. */
 import assert from 'node:assert/strict'
 import type { VolumeSummary } from '../../../agent/feature/data/volumes/shared/summary.ts'
+import { snapshotApiVersion, snapshotGroup } from '../../../agent/feature/data/volumes/snapshot/kinds.ts'
 import type { ReplicatedVolume } from '../../../api/object/volume-kind.ts'
 import type { Pod } from '../../../api/schema/generated/types/core-v1.ts'
 import { killMirror, mirrorPid } from '../faults/server.ts'
-import { manifest } from '../script-pod.ts'
+import { claim, claimed, manifest, scriptPod } from '../script-pod.ts'
 import type { Server } from '../server.ts'
 import { isServing, type Shop } from './shop.ts'
 import { hasCurrentMirror } from './till.ts'
@@ -67,6 +68,28 @@ async function restartAgents(
   assert.equal((await untilMirrored(shop, bystander)).history, history)
 }
 
+/** Takes a VolumeSnapshot, and then replaces and retires the cluster's keys. Returns a check that the snapshot can be restored. */
+async function rotateKeys(shop: Shop, server: Server): Promise<() => Promise<void>> {
+  const kubectl = (line: string, ...objects: object[]): Promise<string> =>
+    server.kubectl(['-n', 'retail', ...line.split(' ')], { stdin: manifest(...objects) })
+  await kubectl('exec writer-0 -- cp /left/numbers /left/earlier')
+  const earlier = await kubectl('exec writer-0 -- cat /left/earlier')
+  await server.ask('volumes', 'definitions')
+  const [metadata, spec] = [{ name: 'earlier' }, { source: { persistentVolumeClaimName: 'left' } }]
+  await kubectl('create -f -', { apiVersion: snapshotApiVersion, kind: 'VolumeSnapshot', metadata, spec })
+  await kubectl('wait volumesnapshot/earlier --for=jsonpath={.status.readyToUse}=true --timeout=120s')
+  await kubectl('exec writer-0 -- rm /left/earlier')
+  await server.ask('keys', 'rotate')
+  await server.ask('keys', 'retire')
+  return async () => {
+    const dataSource = { apiGroup: snapshotGroup, kind: 'VolumeSnapshot', name: 'earlier' }
+    const options = { mounts: [{ name: 'earlier', mountPath: '/data' }], volumes: [claimed('earlier')] }
+    const reader = scriptPod('reader', 'cat /data/earlier', { ...options, restartPolicy: 'Never' })
+    await kubectl('create --validate=false -f -', claim('earlier', { dataSource }), reader)
+    await shop.until('the snapshot is restored', async () => (await kubectl('logs reader')) === earlier)
+  }
+}
+
 /**
  * Needs three started servers on one network that protect new namespaces. Leaves the cable of one server pulled.
  * @param beforeCut returns a further check of the failover
@@ -84,6 +107,9 @@ export async function playMirrorScene(
   const { bystander } = cast
   await using client = new WriterClient(cluster.sites[0]!.uplink, `${shop.addressOf(bystander)}:${writerNodePort}`)
   await client.untilWritten(3)
+
+  report('the keys are rotated')
+  const restoreSnapshot = await rotateKeys(shop, bystander)
 
   report('each agent is killed')
   await restartAgents(shop, client, cast)
@@ -104,6 +130,9 @@ export async function playMirrorScene(
     cast = await untilMirrored(shop, bystander)
     assert.deepEqual(await client.missing(client.acknowledgedSince(0)), [])
   }
+
+  report('the snapshot is restored')
+  await restoreSnapshot()
 
   const afterCut = await beforeCut(cast.primary, bystander)
   report("the primary's cable is pulled")
