@@ -7,7 +7,7 @@ import { silentLogger as log } from '../../../../../../mesh/logger/logger.ts'
 import { linkPayload } from '../../../../../../test/lab/linked-payload.ts'
 import { openPayload } from '../../../../../payload/payload.ts'
 import { unpackRestic } from '../../../../../payload/restic-program.ts'
-import type { RepositoryFiles } from './files.ts'
+import { memoryFiles } from '../test/memory-files.ts'
 import { Restic } from './restic.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'skein-locks-'))
@@ -22,17 +22,7 @@ test("a node removes its own stale lock, but not the lock of another node with t
   const [one, other] = ['1', '2'].map(
     (end) => new Restic({ ...options, directory, socketDirectory: directory, nodeName: `${'a'.repeat(63)}.b${end}` }),
   )
-  const stored = new Map<string, Uint8Array>()
-  const files: RepositoryFiles = {
-    list: async (type) =>
-      [...stored].flatMap(([file, { length }]) =>
-        file.startsWith(`${type}/`) ? { name: file.slice(type.length + 1), sizeBytes: length } : [],
-      ),
-    sizeOf: async (file) => stored.get(file)?.length,
-    read: async (file, range) => stored.get(file)!.slice(range?.start, range?.end),
-    write: async (file, content) => void stored.set(file, content),
-    remove: async (file) => void stored.delete(file),
-  }
+  const files = memoryFiles()
   await one!.run(files, ['init'])
   // The lock stays, and its process does not exist. That is how a running backup looks from another server.
   await one!.run({ ...files, remove: async () => {} }, ['snapshots'])
