@@ -1,6 +1,6 @@
 import type { Client } from '../../../../../api/client/client.ts'
 import { rebindClaim } from '../../../../../api/kind/persistent-volume-source.ts'
-import { ignoreNotFound, isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreAlreadyExists, ignoreNotFound, isReason } from '../../../../../api/object/api-error.ts'
 import {
   type ReplicatedVolume,
   replicatedVolumes,
@@ -129,7 +129,8 @@ export class BtrfsConversion extends Conversion {
     if (claim?.metadata?.uid !== claimUid) return
     const changePv = (spec: object) => pvs.patch(oldName, { spec }, { type: 'merge' }).catch(ignoreNotFound)
     if (claim.spec?.volumeName === oldName) {
-      await pvs.create(successorPv(await pvs.get(oldName), volume)).catch(ignoreRival)
+      // Another holder may have done the same.
+      await pvs.create(successorPv(await pvs.get(oldName), volume)).catch(ignoreAlreadyExists)
       await changePv({ persistentVolumeReclaimPolicy: 'Delete' })
       const rebound = { ...claim, spec: { ...claim.spec, volumeName: held.name } }
       await rebindClaim(context.node.localApi.registry, 'system:skein:volume-sources', rebound).catch(async (error) => {
@@ -163,11 +164,6 @@ export class BtrfsConversion extends Conversion {
       }
     }
   }
-}
-
-/** Another holder has done the same. */
-function ignoreRival(error: unknown): void {
-  if (!isReason(error, 'AlreadyExists')) throw error
 }
 
 async function waitFor(

@@ -5,12 +5,7 @@ import { join } from 'node:path'
 import type { Client } from '../../../../../api/client/client.ts'
 import { objectWhen } from '../../../../../api/client/object-when.ts'
 import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
-import {
-  holdersOf,
-  protectedClassName,
-  type ReplicatedVolume,
-  replicatedVolumes,
-} from '../../../../../api/object/volume-kind.ts'
+import { protectedClassName, type ReplicatedVolume, replicatedVolumes } from '../../../../../api/object/volume-kind.ts'
 import { projectsSharing } from '../../../../../api/schema/bind-mount.ts'
 import { persistentvolumeclaims, persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
 import { parseQuantity, quantityValue } from '../../../../../api/schema/quantity.ts'
@@ -27,7 +22,7 @@ import { chooseFilesystem, referenceTo, sizeText, volumeFor } from '../control/o
 import { prepareForVolumes } from '../control/prepare.ts'
 import { choose } from '../decision/choice.ts'
 import { conversionRefusal } from '../decision/conversion-fence.ts'
-import { inventoryOf } from '../decision/inventory.ts'
+import { folderNodeOf, inventoryOf, namedNodes } from '../decision/inventory.ts'
 import { conversionNeed } from '../decision/needs.ts'
 import { freeShareSlot, lacksSlot } from '../decision/sharing.ts'
 import type { ImageRecord } from '../image/image.ts'
@@ -45,9 +40,6 @@ import { replaceablePods } from './pods.ts'
 type FolderRequest = ConvertRequest & { storageClass: string }
 
 const measuring = 'measuring the data'
-
-const nodeOf = ({ spec }: BoundClaim['bound']): string | undefined =>
-  spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
 
 /** `skein protect` and its node request a conversion at the same moment. The request that loses follows the other one. */
 export async function* convert(
@@ -91,7 +83,7 @@ async function* beginOrFollow(
   const storageClass = request.storageClass ?? (isReplicated ? classOf(bound) : protectedClassName)
   if (isReplicated && storageClass !== classOf(bound))
     throw new Error(`${pvc} keeps its class "${classOf(bound)}": omit --class, or see skein volumes clone`)
-  const pvNode = nodeOf(bound)
+  const pvNode = folderNodeOf(bound)
   if (!isReplicated && (bound.metadata?.annotations?.[provisionedByAnnotation] !== localPathProvisioner || !pvNode))
     throw new Error(`only local-path and btrfs volumes can be converted, and ${pvc} has the class "${classOf(bound)}"`)
   const result = { pvc, volume: name, storageClass }
@@ -130,18 +122,18 @@ async function beginFromBtrfs(
 ): Promise<void> {
   const { client, nodeName, fills, holders } = context
   const held = fills.holder?.held(nameOf(old))
-  if (!held?.isPrimary) throw new Error(`${nodeName} has not mounted the volume: see skein volumes describe ${pvc}`)
+  if (!held?.isPrimary) throw new Error(`${nodeName} has not mounted the volume: see skein volumes show ${pvc}`)
   if (!context.isUpgraded()) throw new Error('ext4 volumes need a confirmed upgrade: run skein upgrade confirm')
   const refusal = conversionRefusal(old.status, old.spec.claim, held.image.record.notes)
   if (refusal) throw new Error(`${pvc} cannot be converted: ${refusal}`)
   // The trash would delete diverged versions, which only a person may do.
-  for (const node of [...holdersOf(old.status), ...(old.status.retiring ?? [])]) {
+  for (const node of namedNodes(old.status)) {
     const reports = await holders.ask(node, nameOf(old)).catch(() => {
       throw new Error(`${node} holds the volume, and does not respond: start it, or remove it from the cluster`)
     })
     if (reports.some(({ diverged }) => diverged?.length))
       throw new Error(
-        `${node} has a diverged version of ${pvc}: clone or purge it first; see skein volumes describe ${pvc}`,
+        `${node} has a diverged version of ${pvc}: clone or purge it first; see skein volumes show ${pvc}`,
       )
   }
   const sizeBytes = size ? quantityValue(size) : old.spec.sizeBytes
@@ -217,7 +209,7 @@ async function begin(context: SourceContext, { claim, bound }: BoundClaim, reque
       request,
       path,
     )
-  if (folder && nodeOf(bound) !== nodeName)
+  if (folder && folderNodeOf(bound) !== nodeName)
     throw new Error(
       `${nodeName} has a folder of ${request.pvc}: first use it with skein volumes promote ${request.pvc} --to ${nodeName}`,
     )

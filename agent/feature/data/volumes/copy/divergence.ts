@@ -1,11 +1,10 @@
 /** Keeps the writes that a failover left behind. They are never merged, and only a person deletes them. */
 import { type Lineage, namesOf, nextVersion } from '../decision/lineage.ts'
 import type { Image } from '../image/image.ts'
+import { isDiverged } from '../image/image.ts'
 import { compareVersions } from './decisions.ts'
 import type { Ledger } from './ledger.ts'
 import type { VolumeContext } from './volume-context.ts'
-
-const divergedPrefix = 'diverged-'
 
 /** Turns a former primary into a copy. Its last writes become a version, which is later compared like any other. */
 export async function demote({ store, holder, held, run }: VolumeContext): Promise<void> {
@@ -32,7 +31,7 @@ export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledg
   const { remaining, diverged } = compareVersions(ledger.versions, primary)
   ledger.versions = remaining
   if (!diverged || diverged.name === ledger.lastDiverged) return
-  const name = `${divergedPrefix}${diverged.epoch}-${diverged.takenAtMs}`
+  const name = `diverged-${diverged.epoch}-${diverged.takenAtMs}`
   await held.image.snapshot(name, diverged.name)
   ledger.lastDiverged = diverged.name
   held.log.warn('writes that the primary lacks were kept as a diverged version', { snapshot: name })
@@ -42,8 +41,7 @@ export async function keepDiverged({ holder, held }: VolumeContext, ledger: Ledg
 }
 
 export async function divergedVersions(image: Image): Promise<{ snapshot: string; keptAtMs: number }[]> {
-  const isDiverged = (name: string) => name.startsWith(divergedPrefix)
-  if (!(await image.snapshotNames()).some(isDiverged)) return []
-  const snapshots = (await image.snapshots()).filter(({ name }) => isDiverged(name))
+  if (!(await image.snapshotNames()).some((name) => isDiverged({ name }))) return []
+  const snapshots = (await image.snapshots()).filter(isDiverged)
   return snapshots.map(({ name, createdAtMs }) => ({ snapshot: name, keptAtMs: createdAtMs }))
 }

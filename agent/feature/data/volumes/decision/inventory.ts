@@ -1,5 +1,6 @@
 /** Lists every place that holds or may hold a volume's data, from the stored objects and what the nodes have reported. */
 import { holdersOf, type VolumeState } from '../../../../../api/object/volume-kind.ts'
+import type { PersistentVolume } from '../../../../../api/schema/generated/types/core-v1.ts'
 import type { Place } from '../shared/place.ts'
 import type { HolderReport } from './holder-report.ts'
 import { lossOf } from './promote.ts'
@@ -21,6 +22,10 @@ export interface Evidence {
   isAwaited(node: string): boolean
   backup?: Pick<Place, 'name' | 'takenAtMs'> | undefined
 }
+
+/** The node that the PV of a local-path volume names. */
+export const folderNodeOf = ({ spec }: PersistentVolume): string | undefined =>
+  spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
 
 /** All nodes that may have an image of the volume. */
 export const namedNodes = (state: VolumeState): string[] => [...holdersOf(state), ...(state.retiring ?? [])]

@@ -40,7 +40,7 @@ export async function reserve(held: HeldState): Promise<void> {
   if (!held.image.record.isShelved || held.role === 'orphan') return
   const { fileBytes, allocatedBytes } = await held.image.diskUsage()
   await makeRoom(held, fileBytes - allocatedBytes)
-  await held.image.reserve()
+  await held.image.reserve?.()
 }
 
 /** Gives the filesystem and its size limit what is allocated. False while a mirror keeps its old size, because its peer is away. */

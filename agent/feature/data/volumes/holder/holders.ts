@@ -1,5 +1,4 @@
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
-import type { HolderContext } from './plugin.ts'
 import type { HolderReport, HolderReports } from './report.ts'
 
 /** What the holder provides to later features, as `holders`. */
@@ -12,6 +11,4 @@ export interface Holders extends HolderReports {
   purge(node: string, volume: string, divergedSnapshot?: string): Promise<void>
   /** Makes this node the primary of a mirrored volume without quorum. */
   force(volume: string): Promise<{ epoch: number }>
-  /** Undefined while the cluster has no Volume and this node no image. */
-  context(): Promise<HolderContext | undefined>
 }

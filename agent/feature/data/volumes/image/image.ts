@@ -132,8 +132,8 @@ export interface Image {
   unmount(): Promise<void>
   /** Unmounts, and detaches the image's own loop device. */
   close(): Promise<void>
-  /** Allocates the whole file of a shelved image again, or rejects. `mount` does this too. */
-  reserve(): Promise<void>
+  /** Allocates the whole file of a shelved btrfs image again, or rejects. `mount` does this too. */
+  reserve?(): Promise<void>
   diskUsage(): Promise<DiskUsage>
   /** Grows the file for a claim of this size. Never shrinks. */
   allocate(sizeBytes: number): Promise<void>

@@ -80,7 +80,6 @@ export async function start(node: HolderNeeds): Promise<Started<{ holders: Holde
     purge: holderReports.purge,
     own: () => engine?.own.cachedReports() ?? [],
     volumes: () => engine?.volumes() ?? [],
-    context: async () => (await loaded())?.context,
     async force(volume) {
       const hooks = (await loaded())?.own.holders.get(volume)?.hooks?.find(({ force }) => force)
       if (!hooks?.force) throw new Error(`this node holds no mirror of ${volume}`)

@@ -1,6 +1,7 @@
 /** The node's side of `skein volumes promote`. */
 
 import { objectWhen } from '../../../../../api/client/object-when.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { sites } from '../../../../../api/object/site-kind.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
 import {
@@ -10,6 +11,7 @@ import {
   type VolumeState,
 } from '../../../../../api/object/volume-kind.ts'
 import { within } from '../../../../../mesh/clock/deadline.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { siteQuorumAdvice } from '../../../../control/volume-state/client.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { applyPromotion, planPromotion } from '../control/manual-promotion.ts'
@@ -21,8 +23,8 @@ import type { promoteVolumeCall } from '../rpc.ts'
 import type { PromotionPlan } from '../shared/promotion.ts'
 import { planFolderPromotion } from './folder-promotion.ts'
 import { pvcOf, servesPvc } from './health.ts'
-import { ignoreMissing, locally, type Sources } from './sources.ts'
-import { describe, nameOf } from './survey.ts'
+import { locally, type Sources } from './sources.ts'
+import { describe } from './survey.ts'
 
 type Request = RequestOf<typeof promoteVolumeCall>
 
@@ -59,7 +61,7 @@ export async function promote(sources: Sources, request: Request): Promise<Promo
 /** The cluster takes a volume back a few seconds after `skein site lost`, which a script does not wait for. */
 async function afterSiteLoss({ client }: Sources, volume?: ReplicatedVolume): Promise<ReplicatedVolume | undefined> {
   const owner = volume && siteOwnerOf(volume)
-  const site = owner && (await client.resource(sites).get(owner.site, locally).catch(ignoreMissing))
+  const site = owner && (await client.resource(sites).get(owner.site, locally).catch(ignoreNotFound))
   if (!volume || !site?.spec?.lost) return volume
   return (await objectWhen(client.resource(replicatedVolumes), nameOf(volume), (one) => !siteOwnerOf(one))) ?? volume
 }

@@ -1,5 +1,6 @@
 /** Responds to VolumeReports, with the volumes whose PVCs the user may list. */
 import { notAllowed } from '../../../../../api/auth/authorizer.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { badRequest } from '../../../../../api/object/status.ts'
 import { namespaces, persistentvolumeclaims } from '../../../../../api/schema/generated/resources.ts'
 import type { Resource } from '../../../../../api/schema/resource.ts'
@@ -9,7 +10,7 @@ import type { ServerContext } from '../../../../../api/server/request/server-con
 import { objectResponse } from '../../../../../api/server/response/respond.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { pvcText, type VolumeOverview, type VolumeSummary } from '../shared/summary.ts'
-import { ignoreMissing, locally, type Sources } from './sources.ts'
+import { locally, type Sources } from './sources.ts'
 import { survey } from './survey.ts'
 
 /** All users share one survey for this long, which limits the traffic that they can cause between sites. */
@@ -55,7 +56,7 @@ export async function ofNamespace(
   all: VolumeOverview,
   namespace: string,
 ): Promise<VolumeOverview> {
-  const object = await client.resource(namespaces).get(namespace, locally).catch(ignoreMissing)
+  const object = await client.resource(namespaces).get(namespace, locally).catch(ignoreNotFound)
   const claims = await client.resource(persistentvolumeclaims, namespace).list(locally)
   const bound = new Set(
     claims.items.flatMap(({ metadata, spec, status }) =>

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../../api/client/client.ts'
-import { ApiError } from '../../../../../api/object/api-error.ts'
+import { ignoreNotFound } from '../../../../../api/object/api-error.ts'
 import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { nodes } from '../../../../../api/schema/generated/resources.ts'
 import type { NodeDetails } from '../../../../cluster/rpc.ts'
@@ -27,11 +27,6 @@ export interface Sources {
 /** Reads this node's replica, which needs no quorum and sends nothing. */
 export const locally = { resourceVersion: '0' }
 
-export function ignoreMissing(error: unknown): undefined {
-  if (error instanceof ApiError && error.code === 404) return undefined
-  throw error
-}
-
 export async function holderNodes(client: Client, volumes: readonly ReplicatedVolume[]): Promise<NodeLookup> {
   const names = [
     ...new Set(
@@ -42,7 +37,7 @@ export async function holderNodes(client: Client, volumes: readonly ReplicatedVo
     ),
   ]
   const read = async (name: string) =>
-    [name, await client.resource(nodes).get(name, locally).catch(ignoreMissing)] as const
+    [name, await client.resource(nodes).get(name, locally).catch(ignoreNotFound)] as const
   const found = new Map(await Promise.all(names.map(read)))
   return (name) => found.get(name)
 }

@@ -11,6 +11,7 @@ import { quantityValue } from '../../../../../api/schema/quantity.ts'
 import { nodesOf } from '../control/node-view.ts'
 import { trashLeftMs } from '../control/trash.ts'
 import { hasWaivedFailover } from '../decision/failover.ts'
+import { folderNodeOf } from '../decision/inventory.ts'
 import { possibleLossSeconds } from '../decision/loss.ts'
 import { obstacleOn, whyNotMirrored } from '../decision/mode.ts'
 import type { Nodes } from '../decision/node-facts.ts'
@@ -36,9 +37,7 @@ export function summarizeStored({ metadata, spec }: PersistentVolume): VolumeSum
     storageClass: spec?.storageClassName ?? '',
     mode: isFolder ? 'local-path' : 'external',
     state: 'unknown',
-    primary: isFolder
-      ? spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
-      : undefined,
+    primary: isFolder ? folderNodeOf({ spec }) : undefined,
     sizeBytes: quantityValue(String(spec?.capacity?.storage ?? 0)),
     copies: [],
     diverged: [],

@@ -7,6 +7,7 @@ import { persistentvolumes } from '../../../../../api/schema/generated/resources
 import { within } from '../../../../../mesh/clock/deadline.ts'
 import { Semaphore } from '../../../../../mesh/concurrency/semaphore.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import type { HolderReport } from '../holder/report.ts'
@@ -91,7 +92,6 @@ export function chosenNodes({ nodeNames, isEdge }: Sources, node: string | undef
   throw new AdminRefusal(`--node ${node}: this cluster has no such node; see kubectl get nodes`)
 }
 
-export const nameOf = ({ metadata }: ReplicatedVolume): string => metadata!.name!
 const nodesOf = ({ status }: ReplicatedVolume): string[] => namedNodes(status)
 
 async function storedVolumes({ client }: Sources): Promise<VolumeSummary[]> {

@@ -1,13 +1,14 @@
 /** Finds what `undelete` and `purge` refer to, among folders and replicated volumes. Refuses rather than guess. */
 import { holdersOf, type ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { persistentvolumes } from '../../../../../api/schema/generated/resources.ts'
+import { nameOf } from '../../../../control/object/meta.ts'
 import { AdminRefusal, type RequestOf } from '../../../../framework/admin-rpc.ts'
 import { purgeVolume, undeleteVolume } from '../control/trash.ts'
 import { claimText, findTrashed } from '../listing.ts'
 import type { Purged, purgeDivergedCall, purgeOrphanCall, purgeVolumeCall, undeleteVolumeCall } from '../rpc.ts'
 import { pvcOf } from './health.ts'
 import { locally, type Sources } from './sources.ts'
-import { chosenNodes, describe, nameOf } from './survey.ts'
+import { chosenNodes, describe } from './survey.ts'
 
 interface Found {
   id: string

@@ -1,5 +1,5 @@
 import type { Client } from '../../../../../api/client/client.ts'
-import { isReason } from '../../../../../api/object/api-error.ts'
+import { ignoreAlreadyExists } from '../../../../../api/object/api-error.ts'
 import type { KubernetesObject } from '../../../../../api/object/object.ts'
 import type { ResourceRef } from '../../../../../api/object/resource-ref.ts'
 import { volumeDriver } from '../../../../../api/object/volume-kind.ts'
@@ -19,12 +19,8 @@ const verbsByRole = {
 export async function installSnapshotApi(client: Client, needsClass = true): Promise<string[]> {
   const created = (await installCrds(client, snapshotCrds)).map((name) => `CustomResourceDefinition/${name}`)
   const create = async <T extends KubernetesObject>(ref: ResourceRef<T>, object: T) => {
-    try {
-      await client.resource(ref).create(object)
+    if (await client.resource(ref).create(object).catch(ignoreAlreadyExists))
       created.push(`${ref.kind}/${nameOf(object)}`)
-    } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw error
-    }
   }
   for (const [role, verbs] of Object.entries(verbsByRole)) {
     const labels = { [`rbac.authorization.k8s.io/aggregate-to-${role}`]: 'true' }

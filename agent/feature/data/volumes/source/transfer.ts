@@ -1,9 +1,10 @@
 /** Fills a new volume from another volume, on whichever node that is, by one full stream. */
 
-import { holdersOf, type VolumeSource } from '../../../../../api/object/volume-kind.ts'
+import type { VolumeSource } from '../../../../../api/object/volume-kind.ts'
 import { RateLimit } from '../../../../../mesh/concurrency/rate-limit.ts'
 import { PeerCall } from '../../../../framework/peer-rpc.ts'
 import { CopyNetwork } from '../copy/network.ts'
+import { namedNodes } from '../decision/inventory.ts'
 import type { HeldVolume, HolderContext } from '../holder/plugin.ts'
 import type { Image } from '../image/image.ts'
 import type { ReportProgress } from './fill/fills.ts'
@@ -72,7 +73,7 @@ function nodesWith(context: HolderContext, source: Source): string[] {
   if (source.kind === 'snapshot' && source.node) return [source.node]
   const state = context.volume(source.volume)?.status
   if (!state) return []
-  return source.kind === 'clone' ? [state.primary] : [...holdersOf(state), ...(state.retiring ?? [])]
+  return source.kind === 'clone' ? [state.primary] : namedNodes(state)
 }
 
 async function receive(

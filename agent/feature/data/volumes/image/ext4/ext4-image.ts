@@ -84,10 +84,6 @@ export class Ext4Image extends ImageFile implements Image {
     if (this.#isOpened && !this.#layer && this.#blocks.status) await this.#blocks.open()
   }
 
-  async reserve(): Promise<void> {
-    await this.note({ isShelved: undefined })
-  }
-
   mount(layer?: string): Promise<void> {
     return this.mutex.run('mount', async () => {
       if (this.isOpen) return

@@ -3,7 +3,7 @@ import { replicatedVolumes, volumeDriver } from '../../../../../../api/object/vo
 import { persistentvolumes } from '../../../../../../api/schema/generated/resources.ts'
 import { askText, type Choice, choose, waitText } from '../../decision/choice.ts'
 import type { HolderReport } from '../../decision/holder-report.ts'
-import { type Evidence, inventoryOf, namedNodes } from '../../decision/inventory.ts'
+import { type Evidence, folderNodeOf, inventoryOf, namedNodes } from '../../decision/inventory.ts'
 import { restoreNeed } from '../../decision/needs.ts'
 import type { Place } from '../../shared/place.ts'
 import type { SourceContext } from './context.ts'
@@ -41,7 +41,7 @@ export async function checkRestore(
   const { spec } = await client.resource(persistentvolumes).get(name)
   const isReplicated = spec?.csi?.driver === volumeDriver
   const state = isReplicated ? (await client.resource(replicatedVolumes).get(name)).status : undefined
-  const own = state?.primary ?? spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+  const own = state?.primary ?? folderNodeOf({ spec })
   const members = peers.members().map((member) => member.name)
   const lostNode = isRequested && own && !members.includes(own) ? own : emptyEdge
   const possibleHolders = context.possibleHolders()
