@@ -22,15 +22,11 @@ export interface Ledger {
   isDamaged?: boolean
 }
 
-export const readText = async (image: Image): Promise<string> => (await image.readLedger()) ?? '{"versions":[]}'
-
-export function withVersions(ledger: Ledger, present: string[]): Ledger {
-  return { ...ledger, versions: ledger.versions.filter(({ name }) => present.includes(name)) }
-}
-
-/** Without deferred changes. Fails if the image is not mounted. */
+/** Fails if the image is not mounted. */
 export async function readLedger(image: Image): Promise<Ledger> {
-  return withVersions(JSON.parse(await readText(image)), await image.snapshotNames())
+  const ledger: Ledger = JSON.parse((await image.readLedger()) ?? '{"versions":[]}')
+  const present = await image.snapshotNames()
+  return { ...ledger, versions: ledger.versions.filter(({ name }) => present.includes(name)) }
 }
 
 export async function writeLedger(image: Image, ledger: Ledger): Promise<void> {

@@ -89,7 +89,6 @@ function hooksFor(context: VolumeContext, { primaries, replicas, scrubTurn }: No
   const release = async () => {
     scrubbing.abort()
     await Promise.all([stopPrimary(), replica.receiver.abort(), scrubber.runNow()])
-    await store.flush()
   }
   return {
     release,
