@@ -126,6 +126,9 @@ export function baseChains(facts: NodeFacts): string[] {
       ct state new jump refuse
       ${facts.alwaysEncrypts ? refuseStranded : ''}
     }`,
+    // Such a packet from outside is not translated either, and so reaches the host, which knows no such connection. Its
+    // reset has no ACK flag, unlike that of a program which aborts its own connection.
+    'chain withhold-resets { type filter hook output priority filter; ct state invalid tcp flags == rst counter drop; }',
     'chain refuse-output { type filter hook output priority filter; ct state new jump refuse; }',
     `chain postrouting { type nat hook postrouting priority srcnat;
       ct mark and ${masqueradeMark} == ${masqueradeMark} ${hide}

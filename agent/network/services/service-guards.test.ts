@@ -142,3 +142,25 @@ test('a connection whose answers the kernel cannot place goes on', async () => {
   connection.end()
   server.stop(true)
 })
+
+test("the node does not reset a pod's outbound connection for a segment that the kernel cannot place", async () => {
+  const accepted = Promise.withResolvers<Socket>()
+  const events: string[] = []
+  const socket = { open: accepted.resolve, data() {}, close: () => void events.push('closed') }
+  const server = client.enter(() => Bun.listen({ hostname: '192.168.9.2', port: 8083, socket }))
+  const connection = await podA.enter(() => Bun.connect({ hostname: '192.168.9.2', port: 8083, socket: { data() {} } }))
+  const answering = await accepted.promise
+  const conntrack = node.enter(() => new ConntrackNetlink())
+  node.sh('sysctl -qw net.netfilter.nf_conntrack_tcp_loose=0')
+  for (const flow of conntrack.flows(2, ipProtocols.tcp)) if (flow.replySourcePort === 8083) conntrack.remove(flow)
+  answering.write('stray')
+  const withheld = () => Number(/packets (\d+)/.exec(node.sh('nft list chain ip skein-test withhold-resets'))![1])
+  const before = withheld()
+  await until('the segment is sent again', () => events.length > 0 || withheld() >= before + 2)
+  expect(events).toEqual([])
+  node.sh('sysctl -qw net.netfilter.nf_conntrack_tcp_loose=1')
+  expect(await source(client, '192.168.9.1', 9)).toBe('ECONNREFUSED')
+  conntrack.close()
+  connection.terminate()
+  server.stop(true)
+})
