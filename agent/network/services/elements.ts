@@ -107,12 +107,25 @@ interface Pick {
   offset: number
   masquerades: boolean
   affinitySeconds?: number
+  /** The fields of the packet whose hash chooses the endpoint. Without them, the choice is random. */
+  hashed?: keyof typeof hashedFields
+}
+
+const hashedFields = { flow: 'ip saddr . th sport', client: 'ip saddr' }
+
+/**
+ * An outside address can move to a node that knows neither a UDP flow nor a client's affinity. All nodes have the endpoints
+ * in the same order, so with a hash that node chooses the same one. TCP connections are forwarded to their former node instead.
+ */
+function hashedOf({ address, scope, protocol, affinitySeconds }: Frontend): Pick['hashed'] {
+  if (address === undefined || scope !== 'external') return undefined
+  return affinitySeconds !== undefined ? 'client' : protocol === 'udp' ? 'flow' : undefined
 }
 
 function chainsFor(frontend: Frontend, kind: Kind, localCount: number): Chain[] {
   const { affinitySeconds, endpoints, scope } = frontend
   const pick = (count: number, offset: number, masquerades: boolean) =>
-    pickChain(kind, { count, offset, masquerades, affinitySeconds })
+    pickChain(kind, { count, offset, masquerades, affinitySeconds, hashed: hashedOf(frontend) })
   if (frontend.own !== undefined) {
     const fallbacks = endpoints.length === 0 ? [] : [pick(endpoints.length, 0, false)]
     return [...fallbacks, ownChain(frontend, frontend.own, fallbacks[0]?.name)]
@@ -163,11 +176,13 @@ function ownChain(frontend: Frontend, own: { address: string; port: number }, fa
   }
 }
 
-function pickChain(kind: Kind, { count, offset, masquerades, affinitySeconds }: Pick): Chain {
-  const parts = [kind.name, 'pick', count, offset, affinitySeconds, masquerades ? 'masquerade' : undefined]
+function pickChain(kind: Kind, { count, offset, masquerades, affinitySeconds, hashed }: Pick): Chain {
+  const parts = [kind.name, 'pick', count, offset, affinitySeconds, masquerades ? 'masquerade' : undefined, hashed]
   const name = parts.filter((part) => part !== undefined).join('-')
   const { packetKey } = kind
-  const choose = `meta mark set numgen random mod ${count} offset ${choiceMark + offset}`
+  // Without a seed, each node would get a random one.
+  const index = hashed ? `jhash ${hashedFields[hashed]} mod ${count} seed 0x1` : `numgen random mod ${count}`
+  const choose = `meta mark set ${index} offset ${choiceMark + offset}`
   const rules = masquerades ? [`ct mark set ct mark or ${masqueradeMark}`] : []
   if (affinitySeconds === undefined) {
     rules.push(choose, `goto ${kind.name}-to-endpoints`)

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'bun:test'
 import { until } from '../../../test/lab/until.ts'
 import type { Endpoint, Frontend } from '../address/frontend.ts'
+import { ConntrackNetlink, ipProtocols } from '../netlink/conntrack.ts'
 import { families, NetlinkSocket } from '../netlink/socket.ts'
 import { echo, sentResets, source, udpClient } from '../test/echo.ts'
 import {
@@ -23,6 +24,29 @@ import { removeServiceRules } from './service-rules.ts'
 import { type RangeSet, readRangeAges } from './used-ranges.ts'
 
 useServiceLab()
+
+test.each([
+  ['UDP flows', {}, 3],
+  ['sticky clients', { affinitySeconds: 600 }, 1],
+])('at an outside address, %s keep their pod on a node that does not know them', async (_what, more, podCount) => {
+  const frontend = tcp({ address: '192.168.77.1', protocol: 'udp', scope: 'external', ...more })
+  const flows = await Promise.all(Array.from({ length: 60 }, () => udpClient(client, frontend.address!, 80)))
+  const podsOnNewNode = async () => {
+    await rules.stop()
+    await openRules()
+    await serve(frontend)
+    const conntrack = node.enter(() => new ConntrackNetlink())
+    for (const flow of conntrack.flows(2, ipProtocols.udp)) conntrack.remove(flow)
+    conntrack.close()
+    const pods: string[] = []
+    for (const flow of flows) pods.push((await flow.ask()).split(' ')[0]!)
+    return pods
+  }
+  const first = await podsOnNewNode()
+  expect(new Set(first).size).toBe(podCount)
+  for (let move = 0; move < 4; move++) expect(await podsOnNewNode()).toEqual(first)
+  for (const flow of flows) flow.close()
+})
 
 describe('ClusterIP', () => {
   test('an unanswered connection is prompted to repeat its SYN, and reaches another endpoint', async () => {
