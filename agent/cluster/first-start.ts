@@ -9,7 +9,7 @@ import { assertUnlocked, type DataDirectory, dataDirectoryAt, isLocked } from '.
 import type { NodeAssignment } from './assignment/node-assignment.ts'
 import type { MemberOptions } from './flags.ts'
 import { digestOf, innerRecord, type NodeRecord, outerRecords, outerRecordsOf, recordNode } from './node-record.ts'
-import { assertNoPeerToken, findToken, isToken } from './token-source.ts'
+import { assertNoPeerToken, assertTokenNotRemoved, findToken, isToken } from './token-source.ts'
 
 /** Whether a start resumes its cluster, joins one or creates one. */
 export type StartMode = 'resumes' | 'joins' | 'creates'
@@ -71,7 +71,9 @@ export async function plannedStartMode(options: EntryOptions): Promise<StartMode
   )
   if (elsewhere !== undefined) throw new Error(otherDirectory(root, elsewhere))
   if (await startsAsEdge(options, directory)) await assertNoPeerToken(process.execPath)
-  return token === undefined ? 'creates' : 'joins'
+  if (token !== undefined) return 'joins'
+  assertTokenNotRemoved(process.execPath)
+  return 'creates'
 }
 
 /** Containers outlive the agent, so those of a former worker would keep running beside their replacements. */

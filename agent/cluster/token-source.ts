@@ -13,7 +13,7 @@ export interface TokenSources {
   flag?: string
   env: Record<string, string | undefined>
   /** The file in which `skein install` stores a token. */
-  installed: string
+  installed?: string
   executable: string
 }
 
@@ -48,14 +48,22 @@ export async function findToken(sources: TokenSources): Promise<FoundToken | und
     [installed, 'skein install'],
     [beside, beside],
   ] as const) {
-    const text = await readTokenFile(file)
+    const text = file === undefined ? undefined : await readTokenFile(file)
     if (text !== undefined) return { text, from }
   }
-  const packed = packedToken(executable)
-  return packed === undefined ? undefined : { text: packed.text, from: 'the executable' }
+  const packed = packedToken(executable)?.text.trim()
+  return packed ? { text: packed, from: 'the executable' } : undefined
 }
 
-const tokenFileBeside = (executable: string) => join(dirname(executable), 'skein.token')
+export const tokenFileBeside = (executable: string): string => join(dirname(executable), 'skein.token')
+
+/** An executable that was packed to join a cluster must not create one. */
+export function assertTokenNotRemoved(executable: string): void {
+  if (packedToken(executable)?.text.trim() !== '') return
+  throw new Error(
+    `the join token in ${executable} was removed when a server used it: run skein pack on a member again, or add --join TOKEN. To create a new cluster, use an executable that was not packed`,
+  )
+}
 
 /** For a joining edge node: with a full peer's token from its disk, a thief would get the cluster's keys. */
 export async function assertNoPeerToken(executable: string): Promise<void> {

@@ -15,7 +15,8 @@ import {
 } from '../../cluster/first-start.ts'
 import { assertSameCluster, assertTokenFits } from '../../cluster/join-or-create.ts'
 import { keyFilesObstacle, remainingKeyFiles } from '../../cluster/recovery-key-files.ts'
-import { tokenOfFlag } from '../../cluster/token-source.ts'
+import { removeToken } from '../../cluster/token-removal.ts'
+import { findToken, tokenOfFlag } from '../../cluster/token-source.ts'
 import { mergeEntries } from '../../config/config-files.ts'
 import { defaultConfigFile, hasOwnConfigDirectory } from '../../config/location.ts'
 import { appendedTo, changeText, droppedValues, type PlannedChange, planChange } from '../../config/plan-change.ts'
@@ -113,7 +114,12 @@ export const command: CommandModule<InstallFlags> = {
     const token = flags.join ?? (isMember(directory) ? undefined : (unit?.settings.get('join') as string | undefined))
     // The service does not inherit this process's environment, so SKEIN_TOKEN is stored like the flag.
     const inherited = configured.join.token === undefined ? process.env.SKEIN_TOKEN || undefined : undefined
-    const tokenText = token === undefined ? inherited : await tokenOfFlag(token)
+    const named = token === undefined ? inherited : await tokenOfFlag(token)
+    // The service's copy of the executable has no token. This one also replaces that of an earlier attempt.
+    const isNamed = (named ?? configured.join.token) !== undefined
+    const brought =
+      isNamed || isMember(directory) ? undefined : await findToken({ env: {}, executable: process.execPath })
+    const tokenText = named ?? brought?.text
     if (tokenText !== undefined) parseToken(tokenText)
     const options = { ...configured, join: { ...configured.join, token: tokenText ?? configured.join.token } }
 
@@ -157,6 +163,7 @@ export const command: CommandModule<InstallFlags> = {
     await saveProxy(entry !== 'resumes', log)
     const unitFlags = namesFile ? ['--config', file] : []
     const unitFile = await installUnit({ executable, flags: unitFlags, dataDirectory: directory.root })
+    if (brought && entry === 'joins') await removeToken(brought, process.execPath, log)
     const startedMs = Date.now()
     const invocation = await restartUnit()
     if (embeddedClients()) linkClients(executable, log)
