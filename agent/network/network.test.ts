@@ -176,6 +176,7 @@ describe('the host', () => {
     expect(addresses).not.toContain('10.43.0')
     expect(node.sh('ip route show 10.43.0.0/16')).toContain('dev lo')
     expect(node.sh('cat /proc/sys/net/ipv4/ip_forward').trim()).toBe('1')
+    expect(node.sh('nft list chains')).toContain('refuse-transit')
     const [file] = readdirSync(options.cniDirectory)
     const { plugins } = JSON.parse(readFileSync(joinPath(options.cniDirectory, file!), 'utf8'))
     expect(plugins).toMatchObject([
@@ -377,11 +378,25 @@ describe('the end', () => {
   })
 
   test('remove leaves nothing', async () => {
+    // Several starts have found forwarding on, and none has taken it for the host's own.
+    expect(node.sh('nft list chains')).toContain('refuse-transit')
+    node.sh('ip link del veth0')
     await network.remove()
     expect(node.sh('nft list ruleset')).toBe('')
     expect(node.sh('ip -4 addr show dev lo')).not.toContain('10.4')
     expect(node.sh('ip route show proto 83')).toBe('')
     expect(existsSync(options.cniDirectory) ? readdirSync(options.cniDirectory) : []).toEqual([])
+    expect(node.sh('sysctl -n net.ipv4.ip_forward')).toBe('0\n')
+    network = await startNetwork(options)
+  })
+
+  test('a host that was a router before stays one', async () => {
+    await network.remove()
+    node.sh('sysctl -qw net.ipv4.ip_forward=1')
+    network = await startNetwork(options)
+    expect(node.sh('nft list chains')).not.toContain('refuse-transit')
+    await network.remove()
+    expect(node.sh('sysctl -n net.ipv4.ip_forward')).toBe('1\n')
     network = await startNetwork(options)
   })
 })

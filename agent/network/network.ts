@@ -1,5 +1,7 @@
 import type { Namespace, Node, Pod } from '../../api/schema/generated/types/core-v1.ts'
+import { setAlignedInterval } from '../../mesh/clock/aligned-interval.ts'
 import type { Warning } from '../framework/warning.ts'
+import type { Family } from './address/address.ts'
 import type { NodeRanges } from './address/cluster-ranges.ts'
 import type { NodeFacts } from './address/frontend.ts'
 import { nodeFacts } from './address/node-facts.ts'
@@ -22,8 +24,9 @@ import type { RefusedClaims } from './ownership/node-ownership.ts'
 import { skipFormerAddresses } from './pod-network/address-cursor.ts'
 import { AddressGarbageCollector } from './pod-network/address-gc.ts'
 import { raiseConntrackLimits } from './pod-network/connection-tracking.ts'
+import { enableForwarding, isRouter } from './pod-network/forwarding.ts'
 import { enableLoopbackRouting } from './pod-network/loopback.ts'
-import { podAddressesDirectory } from './pod-network/pod-network.ts'
+import { podAddressesDirectory, withRouteNetlink } from './pod-network/pod-network.ts'
 import { SecondaryFamily, type SecondaryState } from './pod-network/secondary-family.ts'
 import { DualStackPolicies } from './policy/dual-stack-policies.ts'
 import { policyTableName } from './policy/script.ts'
@@ -73,6 +76,8 @@ export interface Network {
 }
 
 const peersDelayMs = 1000
+/** How soon a change of the host's sysctl files takes effect on the transit rules. */
+const transitCheckMs = 30_000
 
 /** Resolves once pods can be made, services work and names resolve. Rejects with one clear line, and leaves nothing half. */
 export async function startNetwork(options: NetworkOptions): Promise<Network> {
@@ -117,6 +122,7 @@ class NodeNetwork implements Network {
   #peersTimer: ReturnType<typeof setTimeout> | undefined
   #routedNodes: Node[] = []
   #unfollowMembers: (() => void) | undefined
+  #stopTransitChecks: (() => void) | undefined
   #firewallChanges = 0
   #isSynced = false
 
@@ -148,6 +154,7 @@ class NodeNetwork implements Network {
     this.#resets = new ConnectionResets(options, this.#peers, this.endpoints.ownPods)
     const connect = async (added: NodeRanges) => {
       await this.#addFamily(added)
+      this.#enableForwarding(added.family)
       await this.#firewall!.setForward(forwardRules(options))
       this.#setPeers()
     }
@@ -164,6 +171,7 @@ class NodeNetwork implements Network {
     }
     const told = { othersChanged, otherTables: [policyTable, trafficTableName(this.#options.instance)] }
     this.#rules = await ServiceRules.open({ facts: this.#facts, ...told, ...rulesOptions(this.#options) })
+    this.#reviewTransit()
     await this.#openPolicies(this.#rules.nftables)
     for (const ranges of this.#options.ranges?.families.slice(1) ?? []) await this.#addFamily(ranges)
     const handlers = {
@@ -195,6 +203,10 @@ class NodeNetwork implements Network {
     await this.#ownServices.open(this.#rules)
     this.#transportsChanged()
     await this.#sync.flush()
+    this.#enableForwarding(this.#facts.family)
+    this.#stopTransitChecks = setAlignedInterval(() => {
+      if (this.#reviewTransit()) this.#sync.apply()
+    }, transitCheckMs)
     this.#healthChecks.start()
     this.#resets.start(this.#view, this.#rules.nftables)
     this.#skipFormerAddresses(this.#view)
@@ -206,6 +218,19 @@ class NodeNetwork implements Network {
     this.#ownServices.tell(this.#view.nodes())
     await this.#openFirewall(this.#rules.nftables)
     await this.secondary.start()
+  }
+
+  /** Returns whether the rules must be applied. */
+  #reviewTransit(): boolean {
+    const { ranges, stateDirectory } = this.#options
+    return (ranges?.families ?? [this.#facts])
+      .map(({ family }) => this.#rules!.setRefusesTransit(family, !isRouter(family, stateDirectory)))
+      .includes(true)
+  }
+
+  /** Only once the family's rules are in force. */
+  #enableForwarding(family: Family): void {
+    withRouteNetlink((netlink) => enableForwarding(family, netlink, this.#options.stateDirectory))
   }
 
   #skipFormerAddresses(view: ClusterView): void {
@@ -241,6 +266,7 @@ class NodeNetwork implements Network {
     await this.#policies!.addFamily(ranges.family)
     this.#dns.addRanges([ranges.clusterCidr, ranges.serviceCidr])
     this.#sync.addFamily(nodeFacts({ ...this.#options, ...ranges }), this.#rules!)
+    this.#reviewTransit()
     await this.#sync.flush()
   }
 
@@ -297,6 +323,7 @@ class NodeNetwork implements Network {
 
   async stop(): Promise<void> {
     await this.secondary.stop()
+    this.#stopTransitChecks?.()
     this.#isSynced = false
     this.#unfollowMembers?.()
     this.#sync.stop()

@@ -24,6 +24,7 @@ const essential = [
 const needFullSetup = [
   'agent/cli/commands/completion.test.ts',
   'agent/host/systemd/notify.test.ts',
+  'agent/network/services/transit-rules.test.ts',
   'agent/worker/image/proxy/pacing-proxy.test.ts',
   'api/server/deadlines.test.ts',
   'mesh/hypercore-store/test/native-peer/native-peer.ts',

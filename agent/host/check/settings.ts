@@ -1,13 +1,14 @@
 /** The rows of `skein check` for the host's settings. */
+
 import { join } from 'node:path'
 import { degraded, ok } from '../../framework/command/check-result.ts'
 import type { RequirementResult } from '../../framework/feature.ts'
+import { readOptional } from '../../network/pod-network/sysctl-files.ts'
 import {
   type FoundSetting,
   type KernelSetting,
   readEarlierValues,
   readKernelSettings,
-  readOptional,
 } from '../settings/kernel-settings.ts'
 import { exemptionFile, hasNeedrestart, needrestartRule } from '../settings/needrestart.ts'
 

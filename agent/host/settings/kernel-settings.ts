@@ -1,8 +1,8 @@
 /** The kernel's global settings that a node raises. It writes no file in /etc, so each start sets them again. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeAtomicallySync } from '../../../mesh/file/atomic-file.ts'
-import { listDirectory } from '../../worker/host/list-directory.ts'
+import { chosenSysctls, readOptional } from '../../network/pod-network/sysctl-files.ts'
 
 export interface KernelSetting {
   /** The row of `skein check`. */
@@ -41,46 +41,16 @@ const recordFile = 'run/skein-kernel-settings.json'
 
 export const sysctlPath = (name: string, root = '/'): string => join(root, 'proc/sys', name.replaceAll('.', '/'))
 
-export function readOptional(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    // It is absent, or hidden from this process.
-    return undefined
-  }
-}
-
-/** By the setting's name. The distribution's defaults in /usr/lib/sysctl.d are no choice. See sysctl.d(5). */
-function administratorChoices(root: string): Map<string, string> {
-  const choices = new Map<string, string>()
-  const commandLine = readOptional(join(root, 'proc/cmdline')) ?? ''
-  for (const word of commandLine.split(' ')) {
-    const name = word
-      .replace(/^panic=/, 'sysctl.kernel.panic=')
-      .split('=')[0]!
-      .replaceAll('/', '.')
-    if (name.startsWith('sysctl.')) choices.set(name.slice('sysctl.'.length), "the kernel's command line")
-  }
-  const dropIns = ['/usr/local/lib/sysctl.d', '/run/sysctl.d', '/etc/sysctl.d'].flatMap((directory) =>
-    listDirectory(join(root, directory)).flatMap((name) => (name.endsWith('.conf') ? join(directory, name) : [])),
-  )
-  for (const file of [...dropIns, '/etc/sysctl.conf']) {
-    for (const [, name] of (readOptional(join(root, file)) ?? '').matchAll(/^[ \t]*-?([\w./]+)[ \t]*=/gm))
-      choices.set(name!.replaceAll('/', '.'), file)
-  }
-  return choices
-}
-
 /** Leaves out settings that this kernel or namespace lacks. `root` is for tests, here and below. */
 export function readKernelSettings(root = '/'): FoundSetting[] {
-  const choices = administratorChoices(root)
+  const choices = chosenSysctls(root)
   return kernelSettings.flatMap((setting) => {
     const text = readOptional(sysctlPath(setting.name, root))
     if (text === undefined) return []
     const current = Number(text)
     // A negative kernel.panic reboots at once.
     const isEnough = Math.abs(current) >= (setting.least ?? setting.value)
-    return { ...setting, current, isEnough, chosenIn: choices.get(setting.name) }
+    return { ...setting, current, isEnough, chosenIn: choices.get(setting.name)?.source }
   })
 }
 

@@ -4,8 +4,8 @@
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { readOptional } from '../../network/pod-network/sysctl-files.ts'
 import { listDirectory } from '../../worker/host/list-directory.ts'
-import { readOptional } from './kernel-settings.ts'
 
 const directory = '/etc/needrestart/conf.d'
 export const exemptionFile = `${directory}/skein.conf`

@@ -51,6 +51,8 @@ export interface Frontend {
 export interface NodeFacts {
   /** Pod traffic to other nodes may leave only through the tunnel. */
   alwaysEncrypts?: boolean
+  /** The host forwards only for its pods, and not between other hosts. */
+  refusesTransit?: boolean
   nodeName: string
   /** This node's own address in the mesh. */
   nodeAddress?: string

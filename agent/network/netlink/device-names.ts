@@ -24,6 +24,15 @@ export const isSkeinDevice = (name: string): boolean =>
 /** Devices of containers by their usual names. Nobody reaches the node there, so one that is not in here does no harm. */
 const containerDevices = /^(lo|cni|veth|bwp|docker|br-|virbr|flannel|cali|kube)/
 
+/** How the devices of containers and virtual machines begin. Docker names the bridge of a network `br-` and its ID. */
+export const guestDevicePrefixes: readonly string[] = [
+  ...['veth', 'docker', 'podman', 'cni', 'virbr', 'lxcbr', 'lxdbr', 'incusbr'],
+  ...[...'0123456789abcdef'].map((digit) => `br-${digit}`),
+]
+
+/** The kinds of the devices that VPNs create. */
+export const vpnDeviceKinds: readonly string[] = ['wireguard', 'tun', 'ovpn', 'ovpn-dco', 'xfrm', 'vti', 'vti6']
+
 /** A device that comes and goes with pods, or is the mesh's own. */
 export function isPodLink(name: string): boolean {
   return containerDevices.test(name) || isSkeinDevice(name)

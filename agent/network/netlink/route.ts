@@ -5,6 +5,7 @@ import {
   concatenate,
   decodeAttributes,
   encodeAttributes,
+  findAttribute,
   flags,
   nested,
   readText,
@@ -43,6 +44,8 @@ export interface Link {
   name: string
   mtu: number
   isUp: boolean
+  /** The driver of a virtual device, such as `veth` or `wireguard`. */
+  kind?: string
   /** Of a device whose neighbours are found by ARP; its own address in hex. */
   ethernet?: { hardware: string; hasCarrier: boolean }
 }
@@ -76,6 +79,7 @@ const routeAttributes = {
 }
 const [lockMetric, mtuMetric] = [1, 2]
 const linkAttributes = { hardware: 1, name: 3, mtu: 4, info: 18, namespace: 28 }
+const linkKindAttribute = 1
 const tentativeFlag = 0x40
 const routeTypes = { unicast: 1, blackhole: 6 }
 const lowestPriority = 2 ** 31 - 1
@@ -98,11 +102,13 @@ export class RouteNetlink {
     return this.#socket.request('list links', messageTypes.getLink, flags.dump, body).flatMap((message) => {
       if (message.type !== messageTypes.newLink) return []
       const attributes = decodeAttributes(message.body.subarray(16))
+      const kind = findAttribute(attributes.get(linkAttributes.info), linkKindAttribute)
       return {
         index: readUint32(message.body.subarray(4)),
         name: readText(attributes.get(linkAttributes.name) ?? new Uint8Array()),
         mtu: readUint32(attributes.get(linkAttributes.mtu) ?? new Uint8Array(4)),
         isUp: (readUint32(message.body.subarray(8)) & 1) === 1,
+        kind: kind && readText(kind),
         ethernet: ethernetOf(message.body, attributes.get(linkAttributes.hardware)),
       }
     })
@@ -110,12 +116,12 @@ export class RouteNetlink {
 
   /** Makes a veth pair whose other end is in the network namespace of a descriptor, or else in this one. */
   addVeth(own: { name: string; hardwareAddress: Uint8Array }, other: { name: string; namespace?: number }): void {
-    const [kind, data, peer] = [1, 2, 1]
+    const [data, peer] = [2, 1]
     const linkBody = (attributes: Attributes) => concatenate(new Uint8Array(16), encodeAttributes(attributes))
     const place: Attributes = other.namespace === undefined ? [] : [[linkAttributes.namespace, uint32(other.namespace)]]
     const otherEnd = linkBody([[linkAttributes.name, text(other.name)], ...place])
     const info = encodeAttributes([
-      [kind, text('veth')],
+      [linkKindAttribute, text('veth')],
       [data | nested, encodeAttributes([[peer, otherEnd]])],
     ])
     const body = linkBody([

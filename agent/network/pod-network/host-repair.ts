@@ -16,7 +16,8 @@ import { probeName, tunnelName } from '../netlink/device-names.ts'
 import { bootProtocol, type Link, type Route, type RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { isCniDevice, readCniDevices } from './cni-devices.ts'
 import { conntrackLimits, raiseConntrackLimits } from './connection-tracking.ts'
-import { enableIpv6Forwarding, ensureServiceDevice, ipv6Forwarding, keepRouterAdvertisements } from './ipv6-host.ts'
+import { enableForwarding, forwardingSysctl } from './forwarding.ts'
+import { ensureServiceDevice, keepRouterAdvertisements } from './ipv6-host.ts'
 import { enableLoopbackRouting, loopbackRouting } from './loopback.ts'
 import { OpenSysctls, readSysctl, setSysctl } from './sysctl.ts'
 
@@ -34,7 +35,6 @@ export interface HostRepairOptions {
 
 /** A device that has no CNI result after this many lookups belongs to another program. */
 const maxLookups = 40
-const ipv4Forwarding = 'net/ipv4/ip_forward'
 const forwardingOf = (device: string): string => `net/ipv4/conf/${device}/forwarding`
 
 /**
@@ -66,14 +66,14 @@ export class HostRepair {
   settings(): void {
     const { stateDirectory } = this.#options
     const sysctls = this.#sysctls
+    const forwarding = forwardingSysctl[this.#family]
+    if (sysctls.read(forwarding) !== 1 && readSysctl(forwarding) === '0')
+      this.#repair(forwarding.replaceAll('/', '.'), () => enableForwarding(this.#family, this.#netlink, stateDirectory))
     if (this.#family === 'IPv4') {
-      if (sysctls.read(ipv4Forwarding) !== 1) this.#turnOn(ipv4Forwarding)
       // systemd-networkd resets it for single devices.
       for (const name of this.#devices) if (sysctls.read(forwardingOf(name)) !== 1) this.#letForward(name)
       // Where the kernel refuses this or the limits below, the start has logged it.
       if (sysctls.read(loopbackRouting) !== 1) enableLoopbackRouting(stateDirectory)
-    } else if (sysctls.read(ipv6Forwarding) !== 1 && readSysctl(ipv6Forwarding) === '0') {
-      this.#repair(ipv6Forwarding.replaceAll('/', '.'), () => enableIpv6Forwarding(this.#netlink, stateDirectory))
     }
     if (!this.#conntrackLimits.every(([path, least]) => sysctls.read(path) >= least)) raiseConntrackLimits()
     // A CNI result is written after the device's last change.
@@ -167,11 +167,7 @@ export class HostRepair {
   #letForward(device: string): void {
     const path = forwardingOf(device)
     // It may have gone since it was listed.
-    if (existsSync(`/proc/sys/${path}`)) this.#turnOn(path)
-  }
-
-  #turnOn(path: string): void {
-    if (readSysctl(path) === '1') return
+    if (!existsSync(`/proc/sys/${path}`) || readSysctl(path) === '1') return
     this.#repair(path.replaceAll('/', '.'), () => setSysctl(path, '1', 'for pods to be reachable'))
   }
 

@@ -7,7 +7,8 @@ import { uint32 } from '../netlink/message.ts'
 import { RouteNetlink } from '../netlink/route.ts'
 import { beginConnect } from '../probe/system-calls.ts'
 import { join, Namespace } from '../test/namespace.ts'
-import { enableIpv6Forwarding, keepRouterAdvertisements } from './ipv6-host.ts'
+import { enableForwarding } from './forwarding.ts'
+import { keepRouterAdvertisements } from './ipv6-host.ts'
 
 const [host, router] = [new Namespace('ra-host'), new Namespace('ra-router')]
 const stateDirectory = mkdtempSync(`${tmpdir()}/skein-ra-`)
@@ -43,7 +44,7 @@ test('a host keeps its advertised default route when forwarding is turned on, an
     advertise()
     return hasRoute()
   })
-  host.enter(() => enableIpv6Forwarding(netlink, stateDirectory))
+  host.enter(() => enableForwarding('IPv6', netlink, stateDirectory))
   expect(host.sh('sysctl -n net.ipv6.conf.all.forwarding')).toBe('1\n')
   expect(hasRoute()).toBe(true)
 

@@ -19,15 +19,13 @@ export function ipv6Obstacle(): string | undefined {
 }
 
 /**
- * Turns on IPv6 forwarding. Linux then deletes the default routes that it learned from router advertisements, and ignores
+ * Prepares for IPv6 forwarding. With it, Linux deletes the default routes that it learned from router advertisements, and ignores
  * further ones, unless `accept_ra` is 2. So that is set first, on the devices that accept advertisements now.
  */
-export function enableIpv6Forwarding(netlink: RouteNetlink, stateDirectory: string): void {
-  if (readSysctl(ipv6Forwarding) !== '0') return
+export function keepAdvertisedRoutes(netlink: RouteNetlink, stateDirectory: string): void {
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 })
   writeFileSync(join(stateDirectory, noteName), '')
   keepRouterAdvertisements(netlink, stateDirectory)
-  setSysctl(ipv6Forwarding, '1', 'for pods to be reachable')
 }
 
 /**

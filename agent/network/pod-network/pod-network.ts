@@ -14,9 +14,9 @@ import { uncoverLocalNetworks } from '../netlink/blackholes.ts'
 import { serviceDeviceNames } from '../netlink/device-names.ts'
 import { type Link, RouteNetlink, skeinRouteProtocol } from '../netlink/route.ts'
 import { removeCniConfiguration, writeCniConfiguration } from './cni-configuration.ts'
-import { enableIpv6Forwarding, ensureServiceDevice, ipv6Obstacle } from './ipv6-host.ts'
+import { recordForwarding, restoreForwarding } from './forwarding.ts'
+import { ensureServiceDevice, ipv6Obstacle } from './ipv6-host.ts'
 import { findOverlaps, type Overlaps } from './overlap.ts'
-import { setSysctl } from './sysctl.ts'
 
 /** A node's addresses and the cluster's ranges, all of one family. */
 export interface HostRanges {
@@ -59,8 +59,8 @@ export function preparePodNetwork(options: PodNetworkOptions): void {
 }
 
 /**
- * What the host needs before the first pod: the node's address on `lo`, the route that lets the host's own programs use
- * Services, and forwarding. Safe to repeat. Throws with what is wrong and what to do.
+ * What the host needs before the first pod: the node's address on `lo`, and the route that lets the host's own programs use
+ * Services. Forwarding waits for its rules. Safe to repeat. Throws with what is wrong and what to do.
  */
 export function prepareFamily(options: PodNetworkOptions, ranges: HostRanges): void {
   const { errors, warnings } = checkHost(ranges)
@@ -80,10 +80,13 @@ export function prepareFamily(options: PodNetworkOptions, ranges: HostRanges): v
     // The ingress proxy connects from the gateway's address, also while no pod's device has it. After a node has got
     // another range, its former gateway is another node's.
     const gateway = gatewayOf(ranges.podCidr)
-    for (const known of netlink.addresses()) {
-      const isOfPods = known.link === loopback.index && contains(parseCidr(ranges.clusterCidr), known.address)
-      if (isOfPods && formatAddress(known.address) !== formatAddress(gateway)) netlink.removeAddress(known)
-    }
+    const gateways = netlink
+      .addresses()
+      .filter(({ link, address }) => link === loopback.index && contains(parseCidr(ranges.clusterCidr), address))
+    // A gateway lasts until the next boot, and so shows that the forwarding may be Skein's own.
+    if (gateways.length === 0) recordForwarding(familyOf(node), options.stateDirectory)
+    for (const known of gateways)
+      if (formatAddress(known.address) !== formatAddress(gateway)) netlink.removeAddress(known)
     netlink.addAddress(onLoopback(gateway))
     const isIpv6 = familyOf(node) === 'IPv6'
     // Where a program's packets to a service would go if the rules did not lead them to an endpoint. Only the address
@@ -94,8 +97,6 @@ export function prepareFamily(options: PodNetworkOptions, ranges: HostRanges): v
       source: node,
       protocol: skeinRouteProtocol,
     })
-    if (isIpv6) enableIpv6Forwarding(netlink, options.stateDirectory)
-    else setSysctl('net/ipv4/ip_forward', '1', 'for pods to be reachable')
   })
 }
 
@@ -110,7 +111,7 @@ export function configureCni(options: PodNetworkOptions, secondaryPodCidr?: stri
   writeCniConfiguration({ directory, stateDirectory, podCidr, secondaryPodCidr, mtu })
 }
 
-/** Removes what the functions above made. Forwarding stays on: others may have come to need it. */
+/** Removes what the functions above made. */
 export function removePodNetwork(options: PodNetworkOptions, secondary?: HostRanges): void {
   removeCniConfiguration(options.cniDirectory)
   const own = [options, ...(secondary ? [secondary] : [])].flatMap(({ nodeAddress, podCidr }) => [
@@ -125,6 +126,7 @@ export function removePodNetwork(options: PodNetworkOptions, secondary?: HostRan
     for (const { link, address } of netlink.addresses())
       if (link === loopback.index && removed.has(formatAddress(address)))
         netlink.removeAddress({ link, ...hostCidr(address) })
+    for (const family of ['IPv4', 'IPv6'] as const) restoreForwarding(family, netlink, options.stateDirectory)
   })
 }
 

@@ -27,6 +27,14 @@ export class FamilyTables {
     this.#written.delete(facts.family)
   }
 
+  /** Returns whether anything has changed. */
+  setRefusesTransit(family: Family, refusesTransit: boolean): boolean {
+    const facts = this.#facts.get(family)
+    if (facts === undefined || (facts.refusesTransit ?? false) === refusesTransit) return false
+    this.addFamily({ ...facts, refusesTransit })
+    return true
+  }
+
   /** As `ServiceTable.set`. Leaves out a frontend with endpoints of the other family, which would fail every transaction. */
   set(owner: string, frontends: Frontend[]): Frontend[] {
     return families.flatMap((family) => {

@@ -3,6 +3,7 @@ import type { Chain, Element } from './elements.ts'
 import { type CleartextSenders, guardDeclarations, hostGuard, sendersCommands } from './guard.ts'
 import { baseChains, mapDeclarations, tableName } from './layout.ts'
 import { resetDeclarations } from './reset-rules.ts'
+import { transitDeclarations } from './transit-rules.ts'
 import { usedRangesDeclarations } from './used-ranges.ts'
 
 /** What brings the table from one state to the next, in the order in which it must be done. */
@@ -56,6 +57,7 @@ table ${table} {
   ${mapDeclarations().join('\n  ')}
   ${baseChains(facts).join('\n  ')}
   ${guardDeclarations(facts, instance).join('\n  ')}
+  ${facts.refusesTransit ? transitDeclarations(facts).join('\n  ') : ''}
   ${resetDeclarations(facts).join('\n  ')}
   ${usedRangesDeclarations(facts).join('\n  ')}
 }

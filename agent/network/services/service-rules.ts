@@ -1,5 +1,6 @@
 import { setAlignedInterval } from '../../../mesh/clock/aligned-interval.ts'
 import type { Logger } from '../../../mesh/logger/logger.ts'
+import type { Family } from '../address/address.ts'
 import type { Frontend, NodeFacts } from '../address/frontend.ts'
 import type { PackedNft } from '../nftables/nft-program.ts'
 import { Nftables } from '../nftables/nftables.ts'
@@ -102,6 +103,11 @@ export class ServiceRules {
   /** Replaces those who may send to pods in the clear; takes effect with the next `apply`. */
   setSenders(senders: CleartextSenders): void {
     this.#tables.setSenders(senders)
+  }
+
+  /** Takes effect with the next `apply`. Returns whether anything has changed. */
+  setRefusesTransit(family: Family, refusesTransit: boolean): boolean {
+    return this.#tables.setRefusesTransit(family, refusesTransit)
   }
 
   /** Applied at once. */
