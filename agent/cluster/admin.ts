@@ -122,11 +122,12 @@ async function create(
     throw new AdminRefusal(`a site's name must have ${siteNameRule}`)
   await assertWritable(sources)
   const { cluster, mesh } = sources
+  const token = await cluster.createToken({ ttlMs, uses, isEdge, site })
   const { finding } = mesh
   const reach = dhtOf(finding) === 'none' ? undefined : { ...mesh.swarm.network.facts(), isMapped: finding.isMapped }
   const warnings = [joinReachWarning(cluster.waysToJoin(), reach), isEdge && edgeTokenWarning({ site }, nodes)]
   const warning = warnings.filter(Boolean).join('; ') || undefined
-  return { token: await cluster.createToken({ ttlMs, uses, isEdge, site }), warning }
+  return { token, warning }
 }
 
 function listedToken({ mesh }: AdminSources, token: TokenRecord): ListedToken {

@@ -4,6 +4,7 @@ import type { Consensus } from '../consensus/consensus.ts'
 import { clusterKeyPair, joinKeyPair } from '../identity/cluster-key.ts'
 import type { Keyring } from '../identity/keyring.ts'
 import { LiveKeyring } from '../identity/keys/live-keyring.ts'
+import { type TokenRecord, tokenError } from '../identity/member.ts'
 import type { Membership } from '../identity/membership.ts'
 import { createPrivateDirectory } from '../identity/private-file.ts'
 import type { TokenEndpoints } from '../identity/token.ts'
@@ -44,6 +45,9 @@ export interface EdgeReports {
 
 /** The leader hears of a running edge node at least this often. */
 const edgeFreshMs = 20_000
+
+/** How long a new token waits for the DHT and the router. */
+const exposeMs = 4000
 
 /** Opens a full peer's transports, and rejects if one cannot listen. No link is established before `openReplica`. */
 export async function connectMesh(options: MeshOptions): Promise<Mesh> {
@@ -95,11 +99,17 @@ export class Mesh extends NodeMesh {
     })
     const { membership } = replica
     this.#membership = membership
+    const isValid = (token: TokenRecord): boolean => tokenError(token, this.clock.nowMs()) === undefined
+    this.exposure.expect('token', () => membership.tokens.some(isValid))
+    this.exposure.expect('former-member', () => replica.rejoins.isAwaiting)
     const waysToJoin = () => this.#waysToJoin(membership)
     return {
       ...replica,
       waysToJoin,
-      createToken: (wishes, ways = waysToJoin()) => this.#createToken(membership, liveKeyring.current, wishes, ways),
+      createToken: async (wishes, ways) => {
+        await this.#exposeForToken()
+        return this.#createToken(membership, liveKeyring.current, wishes, ways ?? waysToJoin())
+      },
     }
   }
 
@@ -140,6 +150,19 @@ export class Mesh extends NodeMesh {
 
   override stop(): Promise<void> {
     return super.stop(() => this.consensus.close())
+  }
+
+  /** The token names this node's public address, if it has one, and its creator is told what the NAT allows. */
+  async #exposeForToken(): Promise<void> {
+    const { exposure, swarm, direct } = this
+    const [wasPaused, hadPort] = [swarm.isDhtPaused, exposure.needsMappedPort]
+    exposure.review('token')
+    const isKnown = (): boolean => {
+      const { dht, nat } = swarm.network.facts()
+      if (wasPaused && (dht !== 'works' || nat === 'unknown')) return false
+      return hadPort || nat !== 'random' || direct.mapped !== undefined
+    }
+    for (const endMs = performance.now() + exposeMs; !isKnown() && performance.now() < endMs;) await Bun.sleep(100)
   }
 
   #waysToJoin(membership: Membership): TokenEndpoints {

@@ -2,7 +2,7 @@ import { type Clock, systemClock } from '../clock/clock.ts'
 import type { MemberDiscovery } from '../identity/member.ts'
 import type { NodeDirectory } from '../identity/membership.ts'
 import type { RemovedNodes } from '../identity/removal/removed-nodes.ts'
-import type { Links, PeerAddresses, PeerKey } from '../link/links.ts'
+import { anyRole, type Links, type PeerAddresses, type PeerKey } from '../link/links.ts'
 import type { IsOverlayAddress } from '../link/underlay-addresses.ts'
 import type { Logger } from '../logger/logger.ts'
 import { watchAddresses } from '../swarm/address-watch.ts'
@@ -15,6 +15,8 @@ import { readRouterId } from '../swarm/lan/router-id.ts'
 import type { SwarmTransport } from '../swarm/swarm-transport.ts'
 import { type ListedTunnels, openTunnels } from '../tunnel/open-tunnels.ts'
 import { type NetworkSettings, reachableAt, staysOnLoopback } from './addresses.ts'
+import type { Observation } from './exposure.ts'
+import type { ExposureWatch } from './exposure-watch.ts'
 import type { Guests } from './guests.ts'
 import { type KnownPeers, mergedAddresses } from './known-peers.ts'
 import type { LeadershipFeed } from './leadership-feed.ts'
@@ -41,6 +43,8 @@ export abstract class NodeMesh {
   readonly links: Links
   readonly tunnels: ListedTunnels
   readonly guests: Guests
+  /** Whether this node must be reachable from other networks. */
+  readonly exposure: ExposureWatch
   readonly swarm: SwarmTransport
   readonly direct: DirectTransport
   readonly removedNodes: RemovedNodes
@@ -77,6 +81,7 @@ export abstract class NodeMesh {
     this.#dht = opened.dht
     this.#cache = opened.cache
     this.guests = opened.guests
+    this.exposure = opened.exposure
     this.log = log
     this.#host = host
     this.#lastRendezvous = remembered.rendezvous.slice(0, 1)
@@ -114,6 +119,7 @@ export abstract class NodeMesh {
 
   /** Announces this node on the local network. */
   async startDiscovery(): Promise<void> {
+    this.exposure.start({ observe: () => this.#observeMembers(), changed: () => this.#changed() })
     if (!staysOnLoopback(this.meshOptions)) await this.#multicast.start()
   }
 
@@ -143,7 +149,7 @@ export abstract class NodeMesh {
     return [...new Set([...this.meshOptions.rendezvous, ...this.swarm.rendezvous])]
   }
 
-  /** How others find this node. */
+  /** How others find this node. A paused DHT counts, because the node returns to it when others need it. */
   get finding(): MemberDiscovery {
     const { publicAddress, rendezvous } = this.swarm
     const { announced } = this.swarm.network
@@ -168,7 +174,7 @@ export abstract class NodeMesh {
     }
   }
 
-  /** Calls when `finding` or the host's addresses have changed, until the returned function is called. */
+  /** Calls when `finding`, `exposure` or the host's addresses have changed, until the returned function is called. */
   onChange(changed: () => void): () => void {
     this.#watchers.add(changed)
     return () => this.#watchers.delete(changed)
@@ -178,6 +184,7 @@ export abstract class NodeMesh {
   setPeers(peers: Peers): void {
     this.#peers = peers
     this.#apply()
+    this.exposure.review()
     this.#reviewDht()
   }
 
@@ -185,6 +192,7 @@ export abstract class NodeMesh {
   setEdges(edges: Peers): void {
     this.#edges = edges
     this.#apply()
+    this.exposure.review()
   }
 
   /** `finish` may still use the links. */
@@ -192,6 +200,7 @@ export abstract class NodeMesh {
     this.#isClosed = true
     this.#unwatch()
     this.#dht.stop()
+    this.exposure.stop()
     this.#multicast.close()
     await finish?.()
     await this.links.close()
@@ -209,6 +218,7 @@ export abstract class NodeMesh {
 
   #met(): void {
     this.#apply()
+    this.exposure.review()
     this.#changed()
   }
 
@@ -218,6 +228,30 @@ export abstract class NodeMesh {
     this.#changed()
   }
 
+  #observeMembers(): Omit<Observation, 'guests'> {
+    const { links, roster, remembered } = this
+    // A store that has not caught up yet knows no nodes.
+    const nodes = roster.nodes.length > 0 ? roster.nodes.map(({ key }) => key) : [...remembered.peers.keys()]
+    // Some switches drop multicast. An idle link does not show where its peer is now.
+    const linked = links
+      .status(anyRole)
+      .filter(({ state, isLocal, isIdle }) => state === 'connected' && isLocal && !isIdle)
+    return {
+      members: nodes.filter((key) => key !== links.self),
+      local: new Set([...this.#multicast.peers.keys(), ...linked.map(({ peer }) => peer)]),
+      router: readRouterId(),
+    }
+  }
+
+  #reviewPause(): void {
+    const isPaused = this.#dht.isByDefault && !this.exposure.needsDht
+    if (isPaused === this.swarm.isDhtPaused) return
+    const log = this.log.child('mesh')
+    if (isPaused) log.info('this node leaves the public DHT, because nobody needs to find it from another network')
+    else if (this.#dht.isByDefault) log.info('this node enters the public DHT', { for: this.exposure.reasons.join() })
+    this.swarm.pauseDht(isPaused)
+  }
+
   #reviewDht(): void {
     if (this.#isClosed) return
     const { remembered, swarm, isInside } = this
@@ -225,7 +259,9 @@ export abstract class NodeMesh {
     const peers = this.#peers.size > 0 ? this.#peers : remembered.peers
     const known = [...this.meshOptions.rendezvous, ...remembered.rendezvous, ...publicEndpoints(peers, isInside)]
     known.push(...this.#lastRendezvous)
-    this.#dht.update({ hostAddresses: addressesOf(this.#host), known, answering: swarm.rendezvous }, () => {
+    this.#reviewPause()
+    const hasToken = this.exposure.reasons.includes('token')
+    this.#dht.update({ hostAddresses: addressesOf(this.#host), known, answering: swarm.rendezvous, hasToken }, () => {
       // Otherwise the next start would take this node's former address for a rendezvous.
       if (this.#dht.choice.dht === 'public')
         remembered.rendezvous = remembered.rendezvous.filter((endpoint) => !this.#dht.isOwn(endpoint))

@@ -16,6 +16,7 @@ import { SwarmTransport } from '../swarm/swarm-transport.ts'
 import { stableAddresses } from '../udx/host-interfaces.ts'
 import { WebSocketTransport } from '../websocket/websocket-transport.ts'
 import { type NetworkSettings, staysOnLoopback, withListenFamilies } from './addresses.ts'
+import { ExposureWatch } from './exposure-watch.ts'
 import type { MeshFiles } from './files.ts'
 import { Guests } from './guests.ts'
 import { type KnownPeers, readJoinedDht, readKnownPeers } from './known-peers.ts'
@@ -83,6 +84,7 @@ export async function openTransports(options: TransportOptions, clusterKeys?: Re
   log.info(dht.choice.line)
   const isIpv6 = listen.host.includes(':')
   const cache = await DiscoveryCache.open(files.discovery, log)
+  const exposure = new ExposureWatch(cache, [...remembered.peers.keys()])
   const direct = new DirectTransport({
     keyPair: keys,
     cache,
@@ -104,6 +106,7 @@ export async function openTransports(options: TransportOptions, clusterKeys?: Re
     publicHost: publicHost(meshOptions),
     bootstrap,
     dht: dht.choice.dht,
+    isDhtPaused: dht.isByDefault && !exposure.needsDht,
     guests,
     isInside,
     log,
@@ -122,7 +125,7 @@ export async function openTransports(options: TransportOptions, clusterKeys?: Re
   })
   options.serveFirst?.({ links, remembered })
   relay.serveOn(links)
-  const opened = { links, swarm, direct, webSocket, dht, cache, removedNodes, guests: services }
+  const opened = { links, swarm, direct, webSocket, dht, cache, exposure, removedNodes, guests: services }
   return { ...opened, remembered, meshOptions, host, log: rootLog }
 }
 

@@ -17,7 +17,7 @@ import { afterAddressChange, afterDoubt, afterFailure, afterGrant, type Schedule
 
 export interface MappingStatus {
   /** `mapped` means that the router granted a mapping, not that a packet has arrived through it. */
-  state: 'off' | 'asking' | 'mapped' | NoGateway | GatewayProblem
+  state: 'off' | 'unneeded' | 'asking' | 'mapped' | NoGateway | GatewayProblem
   gateway?: string
   /** These three are present while `mapped`. `endpoint` is the router's `host:port`. */
   protocol?: Protocol
@@ -73,7 +73,7 @@ export class PortMapper {
    * Creates, renews or deletes the mapping if that is due. Returns the milliseconds until the next call, or undefined if
    * there is nothing to do until the network or `wanted` changes. `signal` ends a request, but not a deletion.
    */
-  async reconcile(wanted: Wanted | 'off' | 'public', signal?: AbortSignal): Promise<number | undefined> {
+  async reconcile(wanted: Wanted | 'off' | 'public' | 'unneeded', signal?: AbortSignal): Promise<number | undefined> {
     const { owner, clock } = this.#options
     const gateway = await findGateway()
     // The former gateway is not addressed any more. Its mapping expires.

@@ -64,7 +64,7 @@ export function chooseDht({ asked, isPublic, meetingPoints }: DhtFacts): { dht: 
   if (meetingPoints.length > 0)
     return { dht: 'none', line: `peers discover each other through ${named(meetingPoints)}` }
   const line =
-    "no member is publicly reachable: peers discover each other through Holepunch's public DHT (disable with --dht none)"
+    "no member is publicly reachable: peers on different networks discover each other through Holepunch's public DHT (disable with --dht none)"
   return { dht: 'public', line }
 }
 

@@ -33,6 +33,11 @@ test.each<[string, Surroundings[], Dht[]]>([
   ['the public address is away briefly', [behindNat, open, open, lost, open, lost, open], ['public', 'none']],
   ['the cable is unplugged', [behindNat, open, open, offline, offline], ['public', 'none']],
   ['a public member joins and fails', [behindNat, answered, answered, unanswered, unanswered], ['public', 'none']],
+  [
+    'a public member joins while a token is valid',
+    [behindNat, ...Array(3).fill({ ...answered, hasToken: true })],
+    ['public'],
+  ],
   ['a member behind a firewall joins', [behindNat, unanswered, unanswered], ['public']],
 ])('%s', (_what, steps, expected) => {
   expect(choices(steps)).toEqual(expected)

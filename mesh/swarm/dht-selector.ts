@@ -11,6 +11,8 @@ export interface Surroundings {
   /** Rendezvous servers and public members that the node knows of. They may include the node itself. */
   known: readonly string[]
   answering: readonly string[]
+  /** A join token is valid. It may name no rendezvous, and its holder then searches only the public DHT. */
+  hasToken?: boolean
 }
 
 /** Chooses the DHT at start, and again when the host's addresses or the known rendezvous have changed. */
@@ -31,15 +33,21 @@ export class DhtSelector {
     this.#startedInPublicDht = this.choice.dht === 'public'
   }
 
+  /** Whether the node uses the public DHT without having been told to. */
+  get isByDefault(): boolean {
+    return this.settings.asked === undefined && this.choice.dht === 'public'
+  }
+
   isOwn(endpoint: string): boolean {
     return this.#publicHosts.includes(hostOf(endpoint))
   }
 
   /** Calls `changed` once another choice has been the right one for a minute. */
-  update({ hostAddresses, known, answering }: Surroundings, changed: () => void): void {
+  update({ hostAddresses, known, answering, hasToken }: Surroundings, changed: () => void): void {
     // The public DHT is given up only for a rendezvous that works, but an outage does not lead back to it.
     const wanted = this.#choose(hostAddresses, this.choice.dht === 'public' ? answering : [...known, ...answering])
-    if (!this.#startedInPublicDht || wanted.dht === this.choice.dht || hostAddresses.length === 0) {
+    const mustStay = hasToken === true && this.choice.dht === 'public'
+    if (!this.#startedInPublicDht || mustStay || wanted.dht === this.choice.dht || hostAddresses.length === 0) {
       this.stop()
       return
     }

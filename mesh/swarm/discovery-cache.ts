@@ -16,12 +16,19 @@ const writeDelayMs = { missing: 2000, changed: 3600_000 }
 /** `homes` are the DHT nodes that forward handshakes to a peer. `candidates` are for `DirectTransport`. */
 type Kind = 'homes' | 'candidates'
 
+/** The members that were last on this node's network, and that network's router. */
+export interface LocalMembers {
+  members: PeerKey[]
+  router?: string
+}
+
 /** All addresses are `host:port`. */
 interface File extends Record<Kind, Record<PeerKey, string[]>> {
   format: 1
   /** The DHT that `nodes` and `homes` belong to, as the value of `--dht`. */
   dht: string
   nodes: string[]
+  local?: LocalMembers
 }
 
 /** DHT nodes and the last addresses of peers. Everything here is only a hint, so a lost or damaged file does no harm. */
@@ -61,6 +68,16 @@ export class DiscoveryCache {
     if (dht === 'none' || nodes.filter((node) => before.includes(node)).length * 2 >= nodes.length) return
     this.#file.nodes = nodes
     this.#writeWithin(before.length < 3 && nodes.length > before.length ? 'missing' : 'changed')
+  }
+
+  get local(): LocalMembers {
+    return this.#file.local ?? { members: [] }
+  }
+
+  setLocal(local: LocalMembers): void {
+    if (Bun.deepEquals(local, this.local)) return
+    this.#file.local = local
+    this.#writeWithin('missing')
   }
 
   get(kind: Kind, peer: PeerKey): Endpoint[] {
@@ -124,8 +141,8 @@ function isAddress(text: string): boolean {
 
 /** Throws if the text has another shape. */
 function parseFile(text: string): File {
-  const { format, dht, nodes, homes, candidates } = JSON.parse(text) as File
+  const { format, dht, nodes, homes, candidates, local } = JSON.parse(text) as File
   const lists = [nodes, ...Object.values(homes), ...Object.values(candidates)]
   if (format !== 1 || !lists.every((list) => list.every(isAddress))) throw new Error('the format is unknown')
-  return { format, dht, nodes, homes, candidates }
+  return { format, dht, nodes, homes, candidates, ...(Array.isArray(local?.members) && { local }) }
 }

@@ -7,7 +7,7 @@ import { relayKeepAliveMs } from './dht-node.ts'
 import { CandidateHandshake, type HomeExchange } from './direct/candidate-exchange.ts'
 import { DiscoveryCache } from './discovery-cache.ts'
 import { formatEndpoint, isGlobal, resolveEndpoints } from './endpoint.ts'
-import { allowOnlyHosts, checkHost, serverSocketOf } from './internals/dht-rpc.ts'
+import { allowOnlyHosts, checkHost, clearRoutingTable, serverSocketOf } from './internals/dht-rpc.ts'
 import { Ipv6Rendezvous } from './ipv6/ipv6-rendezvous.ts'
 import { publicEndpoints } from './ipv6/public-endpoints.ts'
 import { type OpenNode, openNode } from './open-node.ts'
@@ -51,6 +51,7 @@ export class SwarmNode {
   /** In use; 0 before `start`. */
   port = 0
   dht: Dht
+  isDhtPaused: boolean
   readonly #options: SwarmOptions
   readonly #owner: SwarmNodeOwner
   readonly #cache: DiscoveryCache
@@ -72,6 +73,7 @@ export class SwarmNode {
     this.#owner = owner
     this.#cache = options.cache ?? new DiscoveryCache()
     this.dht = options.dht
+    this.isDhtPaused = options.isDhtPaused ?? false
     this.#topics = options.topics ?? []
   }
 
@@ -109,6 +111,27 @@ export class SwarmNode {
         ...answering.map((one) => overIpv6!.ipv6Of(one)),
       ].filter((one) => one !== undefined),
     }
+  }
+
+  get activeDht(): Dht {
+    return this.isDhtPaused ? 'none' : this.dht
+  }
+
+  /** Leaves the DHT or returns to it. The socket and the connections stay, because the members' links are on them. */
+  pauseDht(isPaused: boolean): void {
+    if (isPaused === this.isDhtPaused) return
+    this.isDhtPaused = isPaused
+    // Only opening tests whether the node is public behind a one-to-one NAT, and a lone node has nothing to lose by it.
+    if (!isPaused && this.#owner.peerEndpoints().length === 0) this.#reopen('this node enters the DHT')
+    else void this.#applyPause()
+  }
+
+  async #applyPause(): Promise<void> {
+    const opened = await this.#opened?.catch(() => undefined)
+    if (opened === undefined || opened.node.destroyed) return
+    if (this.isDhtPaused) clearRoutingTable(opened.node)
+    else await opened.node.bootstrapping?.ping()
+    opened.announcer.search()
   }
 
   useDht(dht: Dht): void {
@@ -170,19 +193,19 @@ export class SwarmNode {
 
   async #open(port: number, whenBound?: () => void): Promise<Opened> {
     const { keyPair, host = '0.0.0.0', isBrief, isInside, ipv6, log, bootstrap } = this.#options
-    const { dht } = this
     const told = this.#isRefuted ? undefined : this.#options.publicHost
     const publicHost = told ?? this.#foundHost
     const known = [...bootstrap, ...this.#publicPeers()]
     const nodes = (await resolveEndpoints(known)).filter((address) => !isOwnSocket(address, port))
     const { isAllowed } = this.#owner
-    this.#cache.useDht(dht)
+    this.#cache.useDht(this.dht)
     const mayPresume = !this.#isRefuted
     const bound = (bound: number) => {
       this.port = bound
       whenBound?.()
     }
     const aliases = new Ipv6Aliases()
+    const activeDht = () => this.activeDht
     const open = await openNode({
       aliases,
       ipv6,
@@ -192,7 +215,13 @@ export class SwarmNode {
       publicHost,
       isBrief,
       mayPresume,
-      bootstrap: { dht, rendezvous: nodes.filter(({ host }) => hasRoute(host)), remembered: () => this.#cache.nodes },
+      bootstrap: {
+        get dht() {
+          return activeDht()
+        },
+        rendezvous: nodes.filter(({ host }) => hasRoute(host)),
+        remembered: () => (this.isDhtPaused ? [] : this.#cache.nodes),
+      },
       isAllowed,
       isInside,
       log,
@@ -225,7 +254,8 @@ export class SwarmNode {
       isBlocked,
       located: () => relays.setCandidates(),
     })
-    allowOnlyHosts(node, (host) => overIpv6.canReach(host))
+    const isStranger = (host: string): boolean => isGlobal(host) && !relays.answering.some((one) => one.host === host)
+    allowOnlyHosts(node, (host) => overIpv6.canReach(host) && !(this.isDhtPaused && isStranger(host)))
     const relays: RelayDirectory = new RelayDirectory(overIpv6, log, {
       resolve: (endpoint) => overIpv6.resolve(endpoint),
       hasIpv6: (address) => overIpv6.ipv6Of(address) !== undefined,
@@ -263,7 +293,7 @@ export class SwarmNode {
         if (isPeer) this.#cache.set('homes', key.toString('hex'), addresses)
       },
     }
-    node.homesOf = (key) => this.#cache.get('homes', key.toString('hex'))
+    node.homesOf = (key) => (this.isDhtPaused ? [] : this.#cache.get('homes', key.toString('hex')))
     node.createHandshake = candidates && ((keys, key) => new CandidateHandshake(candidates, keys, key, homes))
     node.bootstrapping!.recovered = () => announcer.found()
     const searched = (closest: Address[], isBack: boolean) => {

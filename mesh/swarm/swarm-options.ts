@@ -15,6 +15,8 @@ export interface SwarmOptions {
   /** `host:port` of rendezvous and of public members, as configured, from a token, or remembered. */
   bootstrap: string[]
   dht: Dht
+  /** The node stays out of the DHT until `pauseDht(false)`. */
+  isDhtPaused?: boolean
   /** IPv4 address to bind to. Default 0.0.0.0. */
   host?: string
   /** UDP port; a public node uses the three after it as well. Any free one when left out, but not on a public node. */

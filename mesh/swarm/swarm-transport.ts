@@ -48,7 +48,7 @@ export class SwarmTransport implements LinkTransport {
     const { guests } = options
     keepPunchErrors()
     this.network = new NetworkWatch({
-      usesDht: () => this.#node.dht !== 'none' || options.bootstrap.length > 0,
+      usesDht: () => this.#node.activeDht !== 'none' || options.bootstrap.length > 0,
       changed: () => this.#changed(),
     })
     this.#node = new SwarmNode(options, {
@@ -121,7 +121,7 @@ export class SwarmTransport implements LinkTransport {
 
   dial(peer: PeerKey, addresses: PeerAddresses, signal: AbortSignal): Promise<Connection> | undefined {
     const { bootstrap } = this.#options
-    const { dht } = this.#node
+    const dht = this.#node.activeDht
     const hasWay = addresses.udp.length > 0 || bootstrap.length > 0 || dht !== 'none' || this.rendezvous.length > 0
     if (!hasWay) return undefined
     return this.#dial(peer, addresses.udp, signal)
@@ -141,12 +141,21 @@ export class SwarmTransport implements LinkTransport {
     this.#node.setExtraTopics(topics)
   }
 
-  /** Pings the DHT, the rendezvous servers and the public members now. */
+  /** Pings the DHT, also while it is paused, the rendezvous servers and the public members now. */
   async probe(): Promise<Observations> {
     const { node } = await this.#node.opened
     const members = [...this.#peers.values()].flatMap(({ udp }) => udp)
     const rendezvous = [...this.#options.bootstrap, ...members.filter((endpoint) => isGlobal(hostOf(endpoint)))]
     return probeFrom(node, { dht: this.#node.dht, rendezvous, members })
+  }
+
+  get isDhtPaused(): boolean {
+    return this.#node.isDhtPaused
+  }
+
+  /** While paused, the node sends nothing to the DHT. Connections stay open. */
+  pauseDht(isPaused: boolean): void {
+    this.#node.pauseDht(isPaused)
   }
 
   /** Closes all connections. Their links resume. */

@@ -8,6 +8,7 @@ const allowed: Record<string, Record<string, number>> = {
     'mesh/consensus/consensus.ts': 72,
     'mesh/consensus/tree.ts': 4,
     'mesh/identity/absence.ts': 20,
+    'mesh/node/exposure-watch.ts': 4,
     'agent/worker/node/registration.ts': 18,
     'agent/feature/sites/edge/node/membership.ts': 6,
     'agent/feature/sites/edge/peer/liveness-reports.ts': 4,
@@ -20,6 +21,7 @@ const allowed: Record<string, Record<string, number>> = {
     'agent/network/host-firewall/host-firewall.ts': 12,
     'agent/network/ownership/node-ownership.ts': 2,
     'agent/network/services/health-checks.ts': 2,
+    'agent/network/network.ts': 2,
   },
   'they notice what hangs': {
     'agent/node/components/health.ts': 24,

@@ -64,11 +64,13 @@ async function untilDirect(): Promise<void> {
 }
 
 test(
-  'a new cluster asks its routers, and a disabled one does not',
+  'a cluster with a token asks its routers, and a disabled one does not',
   async () => {
+    await untilState(office, 'unneeded')
+    const token = await office.token()
     expect(await untilState(office, 'unsupported')).toMatchObject({ gateway: '192.168.1.1' })
     await office.ask('port-mapping', 'disable')
-    await shop.up(['--join', await office.token()])
+    await shop.up(['--join', token])
     expect(await untilState(shop, 'off')).toMatchObject({ disabledBy: 'cluster' })
     expect(await daemon.log()).not.toContain('192.168.2.2')
     expect(await officeLink()).toMatchObject({ way: 'relayed' })

@@ -3,6 +3,7 @@ import { nativeNode } from '../../mesh/hypercore-store/test/native-peer/native-p
 import manifest from '../../package.json'
 import type { Host } from './host.ts'
 import { LineProcess } from './line-process.ts'
+import { forwardFilter } from './router-rules.ts'
 import { stockPackage } from './stock-package.ts'
 
 /** The nodes have the addresses 51.10.0.200 to 51.10.0.249. */
@@ -35,6 +36,18 @@ export class StockDht {
     return new StockDht(host, new LineProcess(host.command([await nativeNode(), program, hyperdht])))
   }
 
+  /** From now on, programs that this process starts take this DHT for the public one. */
+  replacePublicDht(): void {
+    process.env.SKEIN_TEST_PUBLIC_DHT = this.bootstrap
+  }
+
+  /** Returns a function that gives the number of packets which the router's site has sent to this DHT since the call. */
+  async countPackets(router: Host): Promise<() => Promise<number>> {
+    const range = `51.10.0.${firstDhtNumber}-51.10.0.${firstDhtNumber + addressCount - 1}`
+    await router.output(['nft', '-f', '-'], { stdin: forwardFilter('dht', [`ip daddr ${range} counter`]) })
+    return async () => Number(/packets (\d+)/.exec(await router.output(['nft', 'list', 'table', 'inet', 'dht']))![1])
+  }
+
   /** Starts a node, and returns its `HOST:PORT`. By default that is new; pass an earlier one to bring a node back. */
   async add(endpoint: string = this.#newEndpoint()): Promise<string> {
     const [host, port] = endpoint.split(':')
@@ -56,6 +69,7 @@ export class StockDht {
   }
 
   stop(): Promise<void> {
+    delete process.env.SKEIN_TEST_PUBLIC_DHT
     return this.#process.stop()
   }
 

@@ -105,6 +105,11 @@ export class Announcer {
   /** The records of a topic that is left out expire. */
   setTopics(topics: readonly Buffer[]): void {
     this.#closest.setTopics(topics)
+    this.search()
+  }
+
+  /** Finds the closest nodes again, and moves the records there. */
+  search(): void {
     if (this.#timer !== undefined) this.#closest.search()
   }
 

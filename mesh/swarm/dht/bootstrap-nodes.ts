@@ -12,7 +12,8 @@ const rememberedPerRound = 2
 const roundsPerThorough = 4
 
 export interface BootstrapOptions {
-  dht: Dht
+  /** Read anew in each round. */
+  readonly dht: Dht
   /** Asked whenever the routing table is empty. `RelayDirectory` retries them. */
   rendezvous: readonly Address[]
   /** Nodes of the DHT that have answered earlier. */
@@ -105,6 +106,8 @@ export class BootstrapNodes {
 /** HyperDHT writes its own bootstrap nodes as `ADDRESS@NAME:PORT`. */
 export function endpointsOf(dht: Dht): readonly string[] {
   if (dht !== 'public') return dht === 'none' ? [] : dht.hosts
+  // Tests put their own DHT in the place of the public one.
+  if (process.env.SKEIN_TEST_PUBLIC_DHT) return [process.env.SKEIN_TEST_PUBLIC_DHT]
   return HyperDHT.BOOTSTRAP.flatMap((text) => {
     const [hosts = '', port] = text.split(':')
     return hosts.split('@').map((host) => `${host}:${port}`)

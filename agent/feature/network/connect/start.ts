@@ -12,7 +12,8 @@ import type { ConnectService } from './server/service.ts'
 export async function start(node: Needs): Promise<Started> {
   const { mesh, cluster, assignment } = node
   const log = node.log.child('connect')
-  const profiles = await Profiles.open(cluster.store, assignment.nodeName, log)
+  const profiles = await Profiles.open(cluster.store, assignment.nodeName, log, () => mesh.exposure.review())
+  const stopExpecting = mesh.exposure.expect('profile', () => profiles.needDht(mesh.clock.nowMs()))
   let service: ConnectService | undefined
   let isStopped = false
   const stopServing = mesh.guests.serve({
@@ -31,6 +32,7 @@ export async function start(node: Needs): Promise<Started> {
     async stop() {
       isStopped = true
       stopServing()
+      stopExpecting()
       await service?.stop()
       await profiles.stop()
     },

@@ -77,7 +77,7 @@ function portMappingRow({ portMapping, router, nat }: NetworkReport): Row {
   // Hole punching gets through every other NAT, so only random ports deserve advice.
   const textOf = (status: PortMappingStatus) =>
     nat === 'random' ? portMappingText(status) : explainPortMapping(status)[0]
-  if (portMapping !== undefined) {
+  if (portMapping !== undefined && portMapping.state !== 'unneeded') {
     const results: Record<string, string> = { mapped: 'works', off: 'off', public: 'unused', asking: 'unknown' }
     return [results[portMapping.state] ?? 'none', textOf(portMapping)]
   }

@@ -15,13 +15,23 @@ const addresses = { apiService: '10.43.0.1', dns: '10.43.0.10', node: '10.44.0.1
 const mapping = { internalPort: 6448, seenHost: undefined }
 
 /** A node of a new cluster. The mapper is replaced, because this test runs in the machine's own network. */
-async function startNode({ disablesPortMapping = false, publicAddress = undefined as string | undefined }) {
+async function startNode({
+  disablesPortMapping = false,
+  needsMappedPort = true,
+  publicAddress = undefined as string | undefined,
+}) {
   const reconcile = spyOn(PortMapper.prototype, 'reconcile').mockResolvedValue(undefined)
   const localApi = await startLocalApi({ store: new MemoryStore({ clock }), clock, log, peer: 'a' })
   const client = localApi.client('test')
   await bootstrapCluster(client, addresses)
   const onChange = () => () => {}
-  const mesh = { direct: { ipv4Port: 6448 }, swarm: { publicAddress }, links: { onChange }, onChange }
+  const mesh = {
+    direct: { ipv4Port: 6448 },
+    swarm: { publicAddress },
+    exposure: { needsMappedPort },
+    links: { onChange },
+    onChange,
+  }
   const node = { options: { disablesPortMapping }, mesh, nodeKey: { seed: 'ab' }, localApi, log }
   const started = await start(node as never)
   return {
@@ -51,6 +61,7 @@ test('a new cluster maps ports, and an upgraded cluster needs the command', asyn
 test.each([
   [{ disablesPortMapping: true }, 'off'],
   [{ publicAddress: '51.10.0.1:6444' }, 'public'],
+  [{ needsMappedPort: false }, 'unneeded'],
 ])(
   'a node with %j asks for nothing',
   async (options, wanted) => {

@@ -20,7 +20,7 @@ import type { PortMappingStatus } from './status.ts'
 
 interface Needs {
   options: ValueOf<typeof portMappingFlags>
-  mesh: Pick<NodeMesh, 'direct' | 'swarm' | 'links' | 'onChange'>
+  mesh: Pick<NodeMesh, 'direct' | 'swarm' | 'links' | 'exposure' | 'onChange'>
   nodeKey: NodeKey
   log: Logger
 }
@@ -60,9 +60,10 @@ function keepMapped({ options, mesh, nodeKey, log: nodeLog }: Needs, client: Cli
     if (options.disablesPortMapping) return 'node'
     return portMappingSchema.inspect(stored.list()[0]?.data).values.enabled ? undefined : 'cluster'
   }
-  const wanted = (): Wanted | 'off' | 'public' => {
+  const wanted = (): Wanted | 'off' | 'public' | 'unneeded' => {
     if (disabledBy()) return 'off'
     if (swarm.publicAddress !== undefined) return 'public'
+    if (!mesh.exposure.needsMappedPort) return 'unneeded'
     return { internalPort: direct.ipv4Port, seenHost: swarm.externalHost }
   }
   const stopping = new AbortController()

@@ -24,6 +24,8 @@ export function explainPortMapping(status: PortMappingStatus): [finding: string,
         : ['turned off in this cluster', 'skein port-mapping enable turns it on']
     case 'public':
       return ['not needed, because this node has a public address']
+    case 'unneeded':
+      return ['not needed, because all members are on this network and no join token is valid']
     case 'no-gateway':
       return ['not possible, because this node has no default gateway with a private IPv4 address']
     case 'asking':

@@ -123,18 +123,18 @@ export class ReturningNode {
     const keys = rejoinKeyPair(clusterKey, mesh.links.self)
     // A restored node at the address of a former public node is a rendezvous again.
     const publicMembers = endpoints.members.filter((endpoint) => isGlobal(hostOf(endpoint)))
-    const diallers = this.#diallers(rejoinTopic, publicMembers)
+    const diallers = this.#diallers(rejoinTopic, publicMembers, mesh.swarm.isDhtPaused ? 'none' : undefined)
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(dialTimeoutMs)])
     const stream = await dialMember({ clusterKey, secret: '', endpoints }, keys, diallers, signal)
     return await requestRejoin(stream, nodeKey, () => this.#role.describe())
   }
 
   /** Every path by which this node has found its cluster before, and through these further rendezvous. */
-  #diallers(topicOf: typeof joinTopic, more: readonly string[], dhtOfToken?: string): JoinDialler[] {
+  #diallers(topicOf: typeof joinTopic, more: readonly string[], wantedDht?: string): JoinDialler[] {
     const { mesh, log } = this.#node
     const { rendezvous: own } = mesh.meshOptions
     const rendezvous = [...new Set([...more, ...own, ...mesh.remembered.rendezvous, ...mesh.swarm.rendezvous])]
-    const dht = this.#node.options.mesh.dht ?? parseDht(dhtOfToken) ?? dhtOf(mesh.finding)
+    const dht = this.#node.options.mesh.dht ?? parseDht(wantedDht) ?? dhtOf(mesh.finding)
     const swarm = new SwarmJoinDialler({ dht, more: () => mesh.neighbours, topicOf, log })
     const through = (rendezvous: string[]): JoinDialler => ({
       dial: (token, keys, signal) => swarm.dial({ ...token, endpoints: { members: [], rendezvous } }, keys, signal),

@@ -4,6 +4,7 @@ import { closeQuietly } from '../../../../../mesh/link/first-to-open.ts'
 import type { PathKind } from '../../../../../mesh/link/links.ts'
 import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { CommandError } from '../../../../framework/command.ts'
+import { isClientBuild } from '../../../../framework/release.ts'
 import { provenText, signWith } from '../../../operations/dashboard/index.ts'
 import { Channel } from '../protocol/channel.ts'
 import { type Directory, proofOrigin, type StreamRequest, type Welcome } from '../protocol/messages.ts'
@@ -143,7 +144,7 @@ export class Uplink {
     })
     if (this.#stopped.signal.aborted) this.stop()
     const signature = await signWith(keyPem, provenText(proofOrigin, stream.handshakeHash.toString('hex')))
-    channel.send({ type: 'hello', certificate, signature: signature ?? '' })
+    channel.send({ type: 'hello', certificate, signature: signature ?? '', lacksDht: isClientBuild })
     const timer = setTimeout(() => channel.close('the node does not respond'), welcomeTimeoutMs)
     const welcome = await welcomed.promise
     clearTimeout(timer)

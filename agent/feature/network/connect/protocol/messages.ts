@@ -42,7 +42,8 @@ export interface Welcome {
 }
 
 export type Message =
-  | { type: 'hello'; certificate: string; signature: string }
+  /** With `lacksDht`, this client cannot find the cluster through a DHT. */
+  | { type: 'hello'; certificate: string; signature: string; lacksDht?: boolean }
   | Welcome
   /** With `isFinal`, other nodes would refuse the client too. */
   | { type: 'goodbye'; reason: string; isFinal: boolean }

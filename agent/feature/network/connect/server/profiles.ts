@@ -13,6 +13,8 @@ export interface ProfileRecord {
   id: string
   user: string
   expiresMs: number
+  /** Whether all clients that have used the profile lack a DHT. Absent until the first one connects. */
+  lacksDht?: boolean
 }
 
 const { prefix } = profileKeys
@@ -29,11 +31,12 @@ export class Profiles {
 
   private constructor(private readonly write: KeyWriter) {}
 
-  static async open(store: Store, nodeName: string, log: Logger): Promise<Profiles> {
+  static async open(store: Store, nodeName: string, log: Logger, changed?: () => void): Promise<Profiles> {
     const profiles = new Profiles(keyWriter(profileKeys, store, nodeName))
     profiles.#mirror = await followKeys(prefix, { store, log }, (changes, isAll) => {
       if (isAll) for (const map of [profiles.byKey, profiles.byRelayKey]) map.clear()
       profiles.#apply(changes)
+      changed?.()
     })
     return profiles
   }
@@ -41,11 +44,19 @@ export class Profiles {
   async add(key: string, record: ProfileRecord, lifetimeMs: number): Promise<void> {
     if (this.byKey.size >= maxProfiles)
       throw new AdminRefusal(`the cluster has ${maxProfiles} profiles: remove some with skein connect remove`)
-    await this.#commit(`add a profile for ${record.user}`, {
-      key: prefix + key,
-      value: Buffer.from(JSON.stringify(record)),
-      ttlMs: lifetimeMs + retentionMs,
-    })
+    await this.#put(`add a profile for ${record.user}`, key, record, lifetimeMs)
+  }
+
+  /** Whether a user may look for the cluster in a DHT. A laptop can be taken anywhere, so its last place does not count. */
+  needDht(nowMs: number): boolean {
+    return this.byKey.values().some(({ expiresMs, lacksDht }) => expiresMs > nowMs && !lacksDht)
+  }
+
+  /** Writes at most twice for a profile: one client with a DHT decides it for good. */
+  async noteClient(key: string, lacksDht: boolean, nowMs: number): Promise<void> {
+    const record = this.byKey.get(key)
+    if (record === undefined || record.lacksDht === false || record.lacksDht === lacksDht) return
+    await this.#put(`record the client of ${record.user}`, key, { ...record, lacksDht }, record.expiresMs - nowMs)
   }
 
   async remove(id: string): Promise<void> {
@@ -55,6 +66,11 @@ export class Profiles {
 
   async stop(): Promise<void> {
     await this.#mirror?.stop()
+  }
+
+  #put(message: string, key: string, record: ProfileRecord, lifetimeMs: number): Promise<void> {
+    const value = Buffer.from(JSON.stringify(record))
+    return this.#commit(message, { key: prefix + key, value, ttlMs: Math.round(lifetimeMs) + retentionMs })
   }
 
   async #commit(message: string, change: Change): Promise<void> {

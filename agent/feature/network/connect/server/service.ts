@@ -34,6 +34,10 @@ export function startService(node: Needs, profiles: Profiles): ConnectService {
     accepts: (certificate) => revocations.accepts(certificate),
     cluster: () => ({ network: networkOf(node), directory: directoryOf(node) }),
     serve: (caller, request, tunnel) => streams.serve(caller, request, tunnel),
+    accepted: (key, lacksDht) =>
+      profiles
+        .noteClient(key, lacksDht, node.mesh.clock.nowMs())
+        .catch(({ message }: Error) => node.log.debug("a profile's client was not recorded", { error: message })),
     idle: () => void streams.release(),
   })
   const announce = () => sessions.announce()

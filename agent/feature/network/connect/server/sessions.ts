@@ -5,7 +5,7 @@ import type { Tunnel } from '../../../../../mesh/tunnel/tunnels.ts'
 import { shortId } from '../../../access/users/index.ts'
 import { provenCertificate } from '../../../operations/dashboard/index.ts'
 import { Channel } from '../protocol/channel.ts'
-import { proofOrigin, type StreamRequest, type Welcome } from '../protocol/messages.ts'
+import { type Message, proofOrigin, type StreamRequest, type Welcome } from '../protocol/messages.ts'
 import type { SessionSummary } from '../shared/report.ts'
 import type { Usage } from './usage.ts'
 
@@ -29,6 +29,8 @@ export interface SessionOptions {
   accepts(certificate: ClientCertificate): boolean
   cluster(): Pick<Welcome, 'network' | 'directory'>
   serve(caller: Caller, request: StreamRequest, tunnel: Tunnel): Promise<IsAllowed | undefined>
+  /** The client with this Noise key has been accepted. */
+  accepted?(key: string, lacksDht: boolean): void
   /** The last session has ended. */
   idle(): void
 }
@@ -106,7 +108,7 @@ export class Sessions {
     for (const channel of [...this.#pending, ...this.#sessions.keys()]) channel.goodbye(reason)
   }
 
-  #authenticate(channel: Channel, hello: { certificate: string; signature: string }, address?: string): void {
+  #authenticate(channel: Channel, hello: Extract<Message, { type: 'hello' }>, address?: string): void {
     const { usage, log, clientCas } = this.options
     const challenge = channel.stream.handshakeHash.toString('hex')
     const certificate = provenCertificate({ ...hello, challenge }, proofOrigin, clientCas())
@@ -117,6 +119,7 @@ export class Sessions {
       channel.goodbye(reason, true)
       return
     }
+    this.options.accepted?.(keyOf(channel), hello.lacksDht === true)
     this.#run(channel, certificate!, address).catch((error: Error) => channel.goodbye(error.message))
   }
 
