@@ -31,7 +31,7 @@ test('the first of flag, environment, installation, file beside the executable, 
   expect(await findToken(sources)).toEqual({ text: 'packed', from: 'the executable' })
   writeFileSync(beside, 'beside\n', { mode: 0o600 })
   expect(await findToken(sources)).toEqual({ text: 'beside', from: beside })
-  writeFileSync(sources.installed, 'installed\n', { mode: 0o600 })
+  writeFileSync(sources.installed!, 'installed\n', { mode: 0o600 })
   expect(await findToken(sources)).toEqual({ text: 'installed', from: 'skein install' })
   sources.env.SKEIN_TOKEN = 'environment'
   expect((await findToken(sources))?.text).toBe('environment')

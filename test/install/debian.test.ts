@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'bun:test'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { tokenTail } from '../../agent/payload/packed-token.ts'
 import { formatToken, newToken } from '../../mesh/identity/token.ts'
 import { makeDebianPackage } from '../../scripts/package/debian.ts'
 import type { Target } from '../../scripts/payload/packages.ts'
@@ -263,6 +264,20 @@ describe('the Debian package', () => {
       const token = formatToken(newToken('ab'.repeat(32), { members: [], rendezvous: [] }))
       await container.output(['env', `SKEIN_TOKEN=${token}`, 'skein', 'install'])
       expect(await container.output(['cat', `${otherPlace}/identity/join-token`])).toBe(`${token}\n`)
+    },
+    limitMs,
+  )
+
+  test(
+    'a packed executable replaces the token of that attempt, and keeps none in its own file or in its copy',
+    async () => {
+      const token = formatToken(newToken('cd'.repeat(32), { members: [], rendezvous: [] }))
+      await container.output(['sh', '-c', 'rm -f /usr/local/bin/skein; mkdir -m 777 /tmp/home'])
+      const pack = `cp /usr/bin/skein /tmp/home/skein-join; echo ${tokenTail(token).toBase64()} | base64 -d >>/tmp/home/skein-join`
+      await container.output(['sh', '-c', `${pack}; /tmp/home/skein-join install`], { timeoutMs: limitMs })
+      expect(await container.output(['cat', `${otherPlace}/identity/join-token`])).toBe(`${token}\n`)
+      const search = await container.run(['grep', '-lF', token, '/tmp/home/skein-join', '/usr/local/bin/skein'])
+      expect(search).toMatchObject({ exitCode: 1, stdout: '' })
     },
     limitMs,
   )

@@ -50,7 +50,8 @@ export async function expectExecutable(world: World, path: string): Promise<void
   const checksum = await checksumOf(path)
   for (const server of servers) {
     const running = '/proc/$(systemctl show --value -p MainPID skein)/exe'
-    const sum = "sha256sum <$file | cut -d' ' -f1"
+    // An upgrade keeps the token that `skein pack` has appended.
+    const sum = `head -c ${Bun.file(path).size} $file | sha256sum | cut -d' ' -f1`
     const sums = await world.output(server, `for file in /usr/local/bin/skein ${running}; do ${sum}; done`)
     expect([server, sums]).toEqual([server, `${checksum}\n${checksum}\n`])
   }
