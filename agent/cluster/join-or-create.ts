@@ -24,7 +24,6 @@ import { assertAgrees, firstAssignment, requestedName } from './assignment/reque
 import type { MemberOptions } from './flags.ts'
 import { NodeRemovedError } from './leave.ts'
 import { eraseKeyFile, recordKeyFile, writeKeyFile } from './recovery-key-files.ts'
-import { removeToken } from './token-removal.ts'
 import { type FoundToken, findToken, namedToken } from './token-source.ts'
 
 export interface JoinOrCreateOptions {
@@ -178,7 +177,6 @@ export async function joinWith(
   await writeAssignment(directory.assignment, assignment)
   await complete(joined)
   await rm(directory.joinToken, { force: true })
-  await removeToken({ text, from }, process.execPath, log)
   // A setting that is left from another cluster would otherwise stop the node at some later start, with nobody watching.
   assertAgrees(options, assignment)
   return { ...joined, assignment }

@@ -1,4 +1,7 @@
-/** Removes a join token from the files that brought it to this server, so that nobody joins with it from there. */
+/**
+ * Removes a join token from the files that brought it to this server. Only `skein install` does so: a running node takes
+ * a replaced executable for another release.
+ */
 import { statfsSync, statSync } from 'node:fs'
 import { type FileHandle, rm } from 'node:fs/promises'
 import { writeAtomically } from '../../mesh/file/atomic-file.ts'
@@ -17,7 +20,7 @@ function isOnOwnDisk(path: string): boolean {
   return isOwn && !networkFileSystems.includes(statfsSync(path).type >>> 0)
 }
 
-/** The file keeps its length, because other code of this process may be reading the payload before the token. */
+/** The blank token marks the file as one that must not create a cluster. */
 async function blankPackedToken(executable: string, text: string): Promise<void> {
   const { mode, uid, gid } = statSync(executable)
   const fill = async (file: FileHandle): Promise<void> => {

@@ -14,7 +14,7 @@ interface Flags extends RunningNodeFlags, TokenFlags {
 
 export const command: CommandModule<Flags> = {
   description:
-    'The copy contains a new join token. Keep it secret: anyone who has it can join the cluster. A server removes the token from its own copy when it uses it. With --node, the executable is downloaded from that node, and has its architecture.',
+    'The copy contains a new join token. Keep it secret: anyone who has it can join the cluster. On the new server, skein install removes the token from the copy. With --node, the executable is downloaded from that node, and has its architecture.',
   needsNode: true,
   examples: {
     'skein pack --out ./skein-join': 'Create a copy with which 16 servers can join within 24 hours.',

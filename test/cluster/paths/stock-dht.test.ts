@@ -1,5 +1,4 @@
 import { expect, test } from 'bun:test'
-import { packedToken } from '../../../agent/payload/packed-token.ts'
 import { directPath, InternetCluster, pathOf } from '../../lab/internet-cluster.ts'
 import { FamilyPods } from '../../lab/ip-families.ts'
 import type { Server } from '../../lab/server.ts'
@@ -35,7 +34,6 @@ test('three servers behind NAT join by packed copies through a stock DHT, and th
   expect(withoutUdp).toMatchObject({ exitCode: 1, udp: 'blocked', dht: 'silent', nat: 'unknown' })
   await Promise.all(joiners.map((server) => server.up()))
   expect((await founder.nodeNames()).sort()).toEqual(['s1', 's2', 's3'])
-  expect(packedToken(joiners[0]!.executable)?.text.trim()).toBe('')
   const running = { exitCode: 0, nat: 'plain', externalHost: '51.10.0.1', portMapping: {}, problems: [] }
   expect(await networkCheck(founder)).toMatchObject(running)
   const servers = [founder, ...joiners]
