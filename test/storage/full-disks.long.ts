@@ -105,11 +105,7 @@ test('a pod that waits for space can be deleted, and its successor finds every r
   await eventually('the trash is purged', async () => (await volumeOf('old')) === undefined)
 
   rmSync(ballastOf(primary))
-  // A node takes no ordinary pod for five minutes after disk pressure.
-  const set = database()
-  const tolerations = [{ key: 'node.kubernetes.io/disk-pressure', operator: 'Exists' }]
-  Object.assign(set.spec.template.spec!, { priorityClassName: 'system-node-critical', tolerations })
-  await create(first, set)
+  await create(first, database())
   const [, postgres, sqlite] = await logged(first, 'db-0', /found ([1-9]\d*) (\d+)/)
   expect(Math.min(Number(postgres), Number(sqlite))).toBeGreaterThanOrEqual(committed)
   await untilCurrent('db')

@@ -139,6 +139,17 @@ test('a soft threshold is borne for its time, and a break begins it anew; the co
   expect(at(491, high)).toEqual([0, false])
 })
 
+test('disk pressure ends after a minute only while twice the threshold is free', () => {
+  const thresholds = [parseThreshold('nodefs.available<10%', false)]
+  let watched = emptyThresholdHistory
+  const at = (seconds: number, free: number) => {
+    const judged = evaluatePressure(thresholds, seen('nodefs.available', free, 100), watched, seconds * 1000)
+    watched = judged.watched
+    return judged.conditions.length
+  }
+  expect([at(0, 5), at(50, 80), at(70, 19), at(80, 20), at(90, 11)]).toEqual([1, 1, 1, 0, 0])
+})
+
 test('memory comes before disks', () => {
   const both = new Map([...seen('nodefs.available', 1, 100), ...seen('memory.available', 1, mebi)])
   expect(evaluatePressure(hard.toReversed(), both, emptyThresholdHistory, 0).starved?.threshold.signal).toBe(

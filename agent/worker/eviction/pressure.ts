@@ -25,6 +25,8 @@ export const emptyThresholdHistory: ThresholdHistory = { metSinceMs: new Map(), 
 
 /** Upstream's evictionPressureTransitionPeriod: a condition stays this long after it was last true. */
 const transitionMs = 5 * 60_000
+/** For a disk that has twice its thresholds free. A database cannot fail over to a node with the condition. */
+const clearedDiskTransitionMs = 60_000
 
 export interface PressureEvaluation {
   watched: ThresholdHistory
@@ -50,10 +52,12 @@ export function evaluatePressure(
   const metSinceMs = new Map<string, number>()
   const seenMs = new Map(before.seenMs)
   const due: NonNullable<PressureEvaluation['starved']>[] = []
+  let isDiskCleared = true
   for (const threshold of thresholds) {
     const observed = observations.get(threshold.signal)
     if (!observed || !isSound(observed)) continue
     const least = thresholdQuantity(threshold, observed.capacity)
+    if (signals[threshold.signal].condition === 'DiskPressure' && observed.available < 2 * least) isDiskCleared = false
     if (observed.available >= least) continue
     const key = JSON.stringify(threshold)
     const sinceMs = before.metSinceMs.get(key) ?? nowMs
@@ -61,6 +65,8 @@ export function evaluatePressure(
     seenMs.set(signals[threshold.signal].condition, nowMs)
     if (nowMs - sinceMs >= threshold.graceMs) due.push({ threshold, least, available: observed.available })
   }
+  if (isDiskCleared && nowMs - (seenMs.get('DiskPressure') ?? nowMs) >= clearedDiskTransitionMs)
+    seenMs.delete('DiskPressure')
   // Without memory the kernel ends what it likes.
   due.sort((a, b) => urgency(a.threshold) - urgency(b.threshold))
   return {

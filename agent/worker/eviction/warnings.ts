@@ -16,11 +16,12 @@ export const nodePressure = defineWarning(
     signals: (condition) => (condition === 'DiskPressure' ? 'disk-full' : undefined),
     summary:
       'The node has been low on disk space, memory or process IDs in the last five minutes, so it may evict and refuse pods.',
-    remedy: 'Free that resource. The node accepts pods again five minutes later.',
+    remedy:
+      'Free that resource. The node accepts pods again five minutes later, or after one minute if its disk has twice the eviction threshold free.',
   },
   (condition: PressureCondition) => ({
     subject: condition,
-    text: `this node has been low on ${resources[condition]}, and may refuse pods until five minutes after the shortage has ended`,
+    text: `this node has been low on ${resources[condition]}, and may refuse pods for up to five minutes after the shortage has ended`,
   }),
 )
 
