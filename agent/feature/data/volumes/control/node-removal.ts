@@ -2,6 +2,7 @@
 import type { ReplicatedVolume } from '../../../../../api/object/volume-kind.ts'
 import { nameOf } from '../../../../control/object/meta.ts'
 import { choose } from '../decision/choice.ts'
+import { isCurrentPeer } from '../decision/handover.ts'
 import { inventoryOf, namedNodes } from '../decision/inventory.ts'
 import { departureNeed } from '../decision/needs.ts'
 import type { HolderReports } from '../holder/report.ts'
@@ -12,13 +13,14 @@ import { askNodes } from './node-view.ts'
 const patienceMs = 15_000
 
 /** Describes the data that no other node is known to have intact. */
-export function dataOnlyOn(
+export async function dataOnlyOn(
   node: string,
   volumes: readonly ReplicatedVolume[],
   holders: HolderReports,
   onlyMovable = false,
 ): Promise<string[]> {
-  return describeEach(node, volumes, holders, (all, pvc, { status }) => {
+  const deleted = onlyMovable ? [] : await Promise.all(volumes.map((volume) => trashOnlyOn(node, volume, holders)))
+  const live = await describeEach(node, volumes, holders, (all, pvc, { status }) => {
     const inventory = all.filter(({ kind }) => !onlyMovable || kind !== 'diverged')
     if (!inventory.some((place) => place.node === node)) return []
     // The snapshots of a deleted volume are on its copies too.
@@ -32,6 +34,19 @@ export function dataOnlyOn(
     if (other?.state === 'damaged') return [`the only intact copy of ${pvc} (${placeText(other)} is damaged)`]
     return [other?.isVerifying ? unverifiedText(other, pvc) : `the last reachable copy of ${pvc}`]
   })
+  return [...live, ...deleted.flat()]
+}
+
+/** A volume in the trash is closed and does not move, so only its primary and a current mirror have all of its writes. */
+async function trashOnlyOn(node: string, volume: ReplicatedVolume, holders: HolderReports): Promise<string[]> {
+  const { spec, status } = volume
+  if (!status.trashedAt || status.purged || !status.populated) return []
+  const complete = namedNodes(status).filter((name) => name === status.primary || isCurrentPeer(status, name))
+  const others = complete.filter((name) => name !== node)
+  if (others.length === complete.length) return []
+  if ((await askNodes(holders, others, volume)).some(({ missing, isDamaged }) => !missing && !isDamaged)) return []
+  const [pvc, name] = [`${spec.claim.namespace}/${spec.claim.name}`, nameOf(volume)]
+  return [`the only complete image of the deleted PVC ${pvc} (undelete it, or run skein volumes purge ${name})`]
 }
 
 /** Describes the copies that may take over from the node, and are not known to be intact yet. A damaged copy is sent again. */
@@ -59,7 +74,7 @@ function ownText({ kind, name }: Place): string {
   return kind === 'diverged' ? `the diverged version ${name}` : 'what may be the newest copy'
 }
 
-/** Volumes in the trash count only for their VolumeSnapshots. */
+/** Includes the volumes in the trash that stay open for their VolumeSnapshots. */
 async function describeEach(
   node: string,
   volumes: readonly ReplicatedVolume[],

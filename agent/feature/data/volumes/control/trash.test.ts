@@ -12,6 +12,7 @@ import { failureOf } from '../../../../../test/lab/failure.ts'
 import { Permissions, rootUser } from '../../history/model/permissions.ts'
 import { reverse } from '../../history/reversal/reversal.ts'
 import { MemoryPast } from '../../history/test/memory-past.ts'
+import { dataOnlyOn } from './node-removal.ts'
 import { VolumeScene } from './test/scene.ts'
 import { purgeVolume, undeleteVolume } from './trash.ts'
 import { undeleteWith } from './undelete.ts'
@@ -163,4 +164,26 @@ test('a volume that a pod uses is neither trashed nor purged, even without the f
   await scene.patch(persistentvolumes, name, { metadata: { finalizers: null } })
   await scene.pass(3)
   expect(String(await failureOf(purgeVolume(scene.cluster.client, name)))).toContain('the pod shop/db still uses it')
+})
+
+test('a node with the only complete image of a deleted volume cannot leave until that is purged', async () => {
+  scene = await VolumeScene.start()
+  await scene.addClass('now', { mode: 'mirrored' }, { volumeBindingMode: 'Immediate' })
+  await scene.addClaim('data', 'now')
+  await scene.pass(10)
+  await deleteClaim()
+  const { metadata, status } = await scene.volume()
+  const [primary, standby] = [status.primary, status.mirror!.peer]
+  const onlyOn = async (node: string, isForced = false) =>
+    dataOnlyOn(node, [await scene.volume()], scene.holders, isForced)
+  const refusal = [expect.stringContaining('the only complete image of the deleted PVC shop/data')]
+  expect([await onlyOn(primary), await onlyOn(standby)]).toEqual([[], []])
+  scene.cluster.workers.dead.add(primary)
+  expect(await onlyOn(standby)).toEqual(refusal)
+  scene.cluster.workers.dead.clear()
+  await scene.patch(replicatedVolumes, metadata!.name!, { status: { mirror: { state: 'outdated' } } })
+  scene.isMirrorBlocked = true
+  expect([await onlyOn(primary), await onlyOn(standby), await onlyOn(primary, true)]).toEqual([refusal, [], []])
+  await purgeVolume(scene.cluster.client, metadata!.name!)
+  expect(await onlyOn(primary)).toEqual([])
 })
