@@ -21,7 +21,9 @@ export function promote(state: VolumeState, mode: VolumeMode, report: HolderRepo
   if (![...holdersOf(state), ...(state.retiring ?? [])].includes(node)) return { refusal: `${node} holds no copy` }
   if (report.epoch > state.epoch) return { refusal: `${node} has a later epoch than the cluster; try again shortly` }
   if (state.mirror?.peer === node && report.mirror?.state === 'resyncing')
-    return { refusal: `the mirror on ${node} is partly resynchronized, so it is not consistent` }
+    return {
+      refusal: `the mirror on ${node} is partly resynchronized, so it is not consistent; bring ${state.primary} back, or restore a backup with skein volumes restore`,
+    }
   const loss = lossOf(state, report)
   if (!loss) return { refusal: `${node} has no complete copy yet` }
   const breaksGuarantee = mode === 'mirrored' && loss.kind !== 'nothing'

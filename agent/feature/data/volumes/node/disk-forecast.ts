@@ -60,8 +60,14 @@ export class DiskForecast {
     if (!facts) return []
     const waiting = this.allHeld().filter(waitsForSpace)
     const trashed = facts.images.find(({ isTrashed }) => isTrashed)?.volume
-    if (waiting[0]) return [volumeWritesWait(waiting.map(pvcOf), usageText(facts), waiting[0].image.dataPath, trashed)]
-    return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts), trashed)] : []
+    if (!waiting[0]) return isAtRisk(facts) ? [volumesOutgrowDisk(usageText(facts), trashed)] : []
+    // The volume that waits may be a small one. Only a volume that waits cannot delete its own files.
+    const largest = facts.images.find(({ isTrashed }) => !isTrashed) ?? {
+      pvc: pvcOf(waiting[0]),
+      volume: waiting[0].name,
+    }
+    const folder = waiting.find(({ name }) => name === largest.volume)?.image.dataPath
+    return [volumeWritesWait(waiting.map(pvcOf), usageText(facts), { pvc: largest.pvc, folder }, trashed)]
   }
 
   /** Never rejects. One measurement at a time, because the disk may hang. */

@@ -67,8 +67,8 @@ export const volumeWritesWait = defineWarning(
     summary: "Writes to volumes wait, because the node's disk is full. No write is lost.",
     remedy: 'Purge deleted volumes, free other space, or enlarge the disk. The writes then continue automatically.',
   },
-  (pvcs: readonly string[], usage: string, folder: string, trashed?: string) => ({
+  (pvcs: readonly string[], usage: string, largest: { pvc: string; folder?: string }, trashed?: string) => ({
     text: `writes to ${pvcs.slice(0, 3).join(', ')}${pvcs.length > 3 ? ' and more PVCs' : ''} wait for disk space: ${usage}`,
-    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete VolumeSnapshots, free other space, or enlarge the disk; no write is lost. To delete files of ${pvcs[0]}, stop its pods, and then delete them as root in ${folder}`,
+    remedy: `${trashed ? `run skein volumes purge ${trashed} if you do not need it, ` : ''}delete files or VolumeSnapshots of ${largest.pvc}, free other space, or enlarge the disk; no write is lost${largest.folder ? `. To delete files of ${largest.pvc}, stop its pods, and then delete them as root in ${largest.folder}` : ''}`,
   }),
 )

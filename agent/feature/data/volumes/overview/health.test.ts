@@ -161,7 +161,7 @@ test.each([false, true])('the advice to wait ends with the fence (complete: %p)'
 
 test('the remedy for an outdated mirror begins with the resynchronization', () => {
   const [warning] = volumeWarnings(volumeWith({ mirror: { ...mirror, state: 'outdated' } }), [], nodeOf)
-  expect(warning?.remedy).toBe('keep c running until the mirror has resynchronized')
+  expect(warning?.remedy).toBe('keep c running, with room on its disk, until the mirror has resynchronized')
   const [down] = volumeWarnings(volumeWith({ mirror: { ...mirror, peer: 'dead', state: 'outdated' } }), [], nodeOf)
   expect(down?.remedy).toStartWith('start dead, and keep it running')
 })

@@ -60,7 +60,7 @@ export const volumeMirrorDegraded = defineWarning(
     object: pvc,
     text: `the PVC ${pvc} cannot fail over, because ${peer ? `its mirror on ${peer} is outdated` : 'it has no mirror'}`,
     remedy: peer
-      ? `${isPeerDown ? `start ${peer}, and keep it` : `keep ${peer}`} running until the mirror has resynchronized`
+      ? `${isPeerDown ? `start ${peer}, and keep it` : `keep ${peer}`} running, with room on its disk, until the mirror has resynchronized`
       : 'add a server to the site',
   }),
 )
