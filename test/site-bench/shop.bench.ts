@@ -8,7 +8,8 @@
  *   --real-hosts       runs on real hosts, without memory and CPU
  *   --runs 1           new clusters for each executable; the medians are printed
  *   --seconds 120      length of a measurement
- *   --settle 60        seconds of work before it
+ *   --settle 60        seconds of work before it. A new volume writes about three times as much for its first 12 minutes, while
+ *                      its journal is still sparse, so use 780 for a day's disk writes.
  *   --detail           memory and CPU by program
  *   --before FILE      also measure this executable in alternating runs, and print ratios
  *   --executable FILE  measure this executable instead of dist/skein

@@ -1,4 +1,4 @@
-// Rotation: default copied
+// Rotation: skein-protected copied
 /**
  * Kubernetes' external storage tests: scripts/test --long storage/external [PATTERN]. They use the default StorageClass, or the
  * one that SKEIN_GROUP names.
