@@ -112,13 +112,19 @@ export function clusterSections(listing: VolumeListing & { self: string }, overv
     timeText(one.deletedAt),
     remainingText(one.remainingMs),
   ])
-  const orphans = orphanImages.map(({ name, node, sizeBytes }) => [name, node, bytesText(sizeBytes)])
+  const orphans = orphanImages.map((one) => [
+    one.name,
+    one.node,
+    bytesText(one.sizeBytes),
+    one.pvc ?? '-',
+    String(one.epoch),
+  ])
   const problems = [...new Set(summaries.flatMap((one) => one.problems))].map((line) => `! ${line}`)
   return [
     titledTable('On other nodes:', ['VOLUME', 'NODE', 'STATE', 'PVC'], others),
     titledTable('Volumes:', ['PVC', 'CLASS', 'STATE', 'USED', 'PRIMARY', 'COPIES', 'LAST BACKUP'], volumes),
     titledTable('In the trash:', ['VOLUME', 'NODE', 'PVC', 'DELETED', 'EXPIRES IN'], trash),
-    titledTable('Orphaned images:', ['VOLUME', 'NODE', 'SIZE'], orphans),
+    titledTable('Orphaned images (a higher epoch is newer):', ['VOLUME', 'NODE', 'SIZE', 'PVC', 'EPOCH'], orphans),
     [...problems, ...unansweredLines(listing)].join('\n'),
   ]
 }

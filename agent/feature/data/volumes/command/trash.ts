@@ -83,7 +83,10 @@ async function purgeCandidates(flags: PurgeFlags, volume: string): Promise<strin
   if (orphan) {
     return orphanImages
       .filter(({ name }) => name === volume)
-      .map((one) => `the image ${volume} on ${one.node} (${bytesText(one.sizeBytes)})`)
+      .map(
+        (one) =>
+          `the image ${volume} on ${one.node} (${bytesText(one.sizeBytes)}, epoch ${one.epoch})${one.pvc ? `, which may have the newest data of the PVC ${one.pvc}` : ''}`,
+      )
   }
   const retained = summaries
     .filter(({ state }) => state === 'retained')

@@ -60,7 +60,7 @@ export function nodeWarnings(
     ...volumes.flatMap((volume) => volumeWarnings(volume, byVolume.get(volume.metadata!.name!) ?? [], nodeOf)),
     ...own
       .filter(({ role }) => role === 'orphan')
-      .map(({ volume, node, pvc }) => warn.volumeImageOrphaned(volume, node, pvc)),
+      .map(({ volume, node, epoch, pvc }) => warn.volumeImageOrphaned(volume, node, epoch, pvc)),
   ].sort((a, b) => a.subject.localeCompare(b.subject))
   return [...Map.groupBy(all, ({ code }) => code).values()].flat()
 }

@@ -168,7 +168,13 @@ async function overviewOf(
     deleted: deletedOf(listing.trash, volumes),
     orphanImages: reports
       .filter(({ role }) => role === 'orphan')
-      .map(({ volume, node, capacityBytes }) => ({ name: volume, node, sizeBytes: capacityBytes })),
+      .map(({ volume, node, capacityBytes, pvc, epoch }) => ({
+        name: volume,
+        node,
+        sizeBytes: capacityBytes,
+        pvc,
+        epoch,
+      })),
     silentNodes: [...silent].sort(),
   }
 }

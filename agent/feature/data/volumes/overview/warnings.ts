@@ -319,10 +319,10 @@ export const volumeImageOrphaned = defineWarning(
     remedy:
       'It may have the newest data of its PVC. Read it with skein volumes clone --from-orphan, or delete it with skein volumes purge --orphan.',
   },
-  (name: string, node: string, pvc?: string) => ({
+  (name: string, node: string, epoch: number, pvc?: string) => ({
     subject: name,
     text: `the volume image ${name} on ${node} is orphaned${pvc ? `, and may have the newest data of the PVC ${pvc}` : ''}`,
-    remedy: `${pvc ? `read it with skein volumes clone ${pvc} --from-orphan ${name} --to ${pvc.split('/')[1]}-recovered --node ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
+    remedy: `${pvc ? `unless skein volumes list shows this image with an epoch above ${epoch} on another node, read it with skein volumes clone ${pvc} --from-orphan ${name} --to ${pvc.split('/')[1]}-recovered --node ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
   }),
 )
 

@@ -70,8 +70,8 @@ export interface DeletedSummary extends Claimed {
 export interface VolumeOverview {
   summaries: VolumeSummary[]
   deleted: DeletedSummary[]
-  /** Images that no Volume assigns to their node. */
-  orphanImages: { name: string; node: string; sizeBytes: number }[]
+  /** Images that no Volume assigns to their node. Among those of one volume, a higher epoch has newer data. */
+  orphanImages: { name: string; node: string; sizeBytes: number; pvc?: string; epoch: number }[]
   silentNodes: string[]
 }
 

@@ -1,9 +1,11 @@
 import { boundSiteOf, siteOf } from '../../../../../api/object/site.ts'
 import { timestamp } from '../../../../../api/object/time.ts'
 import { type VolumeSource, volumeDriver } from '../../../../../api/object/volume-kind.ts'
-import { namespaces, nodes } from '../../../../../api/schema/generated/resources.ts'
+import { namespaces, nodes, storageclasses } from '../../../../../api/schema/generated/resources.ts'
 import { UnknownPurposeError } from '../../../../../mesh/tunnel/refusal.ts'
 import { nameOf, namespaceOf } from '../../../../control/object/meta.ts'
+import { modeOfClass } from '../../../../control/object/replicated-volume.ts'
+import { defaultClass } from '../../../../control/object/volume-match.ts'
 import { AdminRefusal } from '../../../../framework/admin-rpc.ts'
 import type { FolderOwner } from '../../../../worker/volume/local-path/folder-owner.ts'
 import { sizeText } from '../control/objects.ts'
@@ -74,12 +76,14 @@ async function* cloneOrphan(
   const { record, source, copiedAtMs } = await orphanData(context.fills.holder, image, request.pvc)
   if (copiedAtMs !== undefined)
     yield { progress: { step: `using a copy as of ${timestamp(copiedAtMs)}; the former primary's image may be newer` } }
+  // The image does not record its class, and a protected volume has the mode `copied` even while it is mirrored.
+  const usual = defaultClass((await context.client.resource(storageclasses).list()).items)
   const wanted = {
     namespace: record.claim.namespace,
     name: request.to,
     accessModes: ['ReadWriteOnce'],
     storage: sizeText(record.sizeBytes),
-    storageClassName: request.storageClass ?? record.mode,
+    storageClassName: request.storageClass ?? (usual && modeOfClass(usual) ? nameOf(usual) : record.mode),
   }
   yield* fillNewClaim(context, wanted, source, signal)
 }
