@@ -70,9 +70,10 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
     const unknown = (error: Error) => [`unknown (${error.message})`]
     const data = await askNode(flags, nodeDataCall, { name }).catch(unknown)
     const warnings = await askNode(flags, removalWarningsCall, { name }).catch(unknown)
-    const { folders, deleted } = await volumesOnlyOn(flags, name).catch((error: Error) => ({
+    const { folders, deleted, orphans } = await volumesOnlyOn(flags, name).catch((error: Error) => ({
       folders: unknown(error),
       deleted: [],
+      orphans: [],
     }))
     const fate = `${flags.drain ? 'move, or else ' : ''}${flags.force ? 'lose' : 'refuse to lose (without --force)'}`
     return [
@@ -84,6 +85,9 @@ const remove: Subcommand<RunningNodeFlags & { force?: boolean; drain?: boolean; 
           `${flags.drain && !flags.force ? 'be unable to move' : 'leave behind'} this local-path volume: ${volume}`,
       ),
       ...deleted.map((volume) => `leave behind this volume in its trash, so that undo cannot return it: ${volume}`),
+      ...orphans.map(
+        (image) => `leave behind this orphaned image, which may have the newest data of its PVC: ${image}`,
+      ),
       ...warnings.map((warning) => `affect other nodes: ${warning}`),
       ...endOfWaiting(awaited, [name]),
     ]
@@ -138,9 +142,12 @@ export const command: CommandGroup = {
   subcommands: [list, remove, voters],
 }
 
-async function volumesOnlyOn(flags: RunningNodeFlags, node: string): Promise<{ folders: string[]; deleted: string[] }> {
+async function volumesOnlyOn(
+  flags: RunningNodeFlags,
+  node: string,
+): Promise<Record<'folders' | 'deleted' | 'orphans', string[]>> {
   const { volumeOverviewCall } = await import('../../feature/data/volumes/index.ts')
-  const { summaries, deleted = [] } = await askNode(flags, volumeOverviewCall)
+  const { summaries, deleted = [], orphanImages = [] } = await askNode(flags, volumeOverviewCall)
   const textOf = ({ name, namespace, pvc }: { name: string; namespace?: string; pvc?: string }): string =>
     pvc ? `${namespace}/${pvc}` : name
   return {
@@ -148,6 +155,9 @@ async function volumesOnlyOn(flags: RunningNodeFlags, node: string): Promise<{ f
       .filter(({ mode, primary }) => mode === 'local-path' && primary === node)
       .map((one) => `${textOf(one)} (last backup: ${one.lastBackup ?? 'none'})`),
     deleted: deleted.filter(({ nodes }) => nodes.join() === node).map(textOf),
+    orphans: orphanImages
+      .filter((image) => image.node === node)
+      .map(({ name, pvc }) => (pvc ? `${name} (${pvc})` : name)),
   }
 }
 

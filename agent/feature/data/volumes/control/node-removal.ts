@@ -40,13 +40,16 @@ export async function dataOnlyOn(
 /** A volume in the trash is closed and does not move, so only its primary and a current mirror have all of its writes. */
 async function trashOnlyOn(node: string, volume: ReplicatedVolume, holders: HolderReports): Promise<string[]> {
   const { spec, status } = volume
-  if (!status.trashedAt || status.purged || !status.populated) return []
+  if (!status.trashedAt || status.purged || !status.populated || !namedNodes(status).includes(node)) return []
   const complete = namedNodes(status).filter((name) => name === status.primary || isCurrentPeer(status, name))
-  const others = complete.filter((name) => name !== node)
-  if (others.length === complete.length) return []
-  if ((await askNodes(holders, others, volume)).some(({ missing, isDamaged }) => !missing && !isDamaged)) return []
-  const [pvc, name] = [`${spec.claim.namespace}/${spec.claim.name}`, nameOf(volume)]
-  return [`the only complete image of the deleted PVC ${pvc} (undelete it, or run skein volumes purge ${name})`]
+  const reports = await askNodes(holders, [...new Set([node, ...complete])], volume)
+  const isElsewhere = reports.some((report) => report.node !== node && !report.missing && !report.isDamaged)
+  const diverged = reports.flatMap((report) => (report.node === node ? (report.diverged ?? []) : []))
+  const pvc = `the deleted PVC ${spec.claim.namespace}/${spec.claim.name}`
+  return [
+    ...(complete.includes(node) && !isElsewhere ? ['the only complete image'] : []),
+    ...diverged.map(({ snapshot }) => `the diverged version ${snapshot}`),
+  ].map((data) => `${data} of ${pvc} (undelete it, or run skein volumes purge ${nameOf(volume)})`)
 }
 
 /** Describes the copies that may take over from the node, and are not known to be intact yet. A damaged copy is sent again. */
