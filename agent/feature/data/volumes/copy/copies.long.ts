@@ -175,13 +175,14 @@ test('a copy of an idle volume is replaced if a scrub finds damage, or if its im
   await scene.create()
   const word = 'unmistakable'.repeat(1000)
   await s1.image().snapshot('user-1')
-  scene.change({ ...scene.state(), snapshots: [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString() }] })
   await copyWord(word)
+  // It lacks the word and arrives last, so the copy has the word only in its snapshot store.
+  scene.change({ ...scene.state(), snapshots: [{ name: 'user-1', node: 's1', takenAt: new Date().toISOString() }] })
   await scene.until('the snapshot is copied', async () => (await s2.snapshots('user')).length === 1)
   await untilCurrent(s1)
   const { directory } = s2.image()
   {
-    await using file = await open(`${directory}/image`, 'r+')
+    await using file = await open(`${directory}/snapshots`, 'r+')
     await file.write('damage', (await file.readFile()).indexOf(word))
     await file.sync()
   }

@@ -5,7 +5,15 @@ import { unlessAborted } from '../../../../../../mesh/concurrency/unless-aborted
 import { attachDevice, detachDevice } from '../../../../../../mesh/mirror/service/device.ts'
 import { flushFilesystem, runDiskProgram, tryProgram } from '../../../../../../mesh/program/program.ts'
 import { fileServerState } from '../../../../../worker/volume/replicated/file-server-state.ts'
-import type { Image, ImageUsage, Room, Snapshot, SnapshotFolder, StreamId } from '../image.ts'
+import {
+  type Image,
+  type ImageUsage,
+  isUserSnapshot,
+  type Room,
+  type Snapshot,
+  type SnapshotFolder,
+  type StreamId,
+} from '../image.ts'
 import { checkedName, deviceFileIn, filesOf, ImageFile } from '../image-file.ts'
 import { disableCopyOnWrite } from '../loop.ts'
 import { succeeds } from '../program.ts'
@@ -259,9 +267,9 @@ export class Ext4Image extends ImageFile implements Image {
     return heldBytes > imageBytesFor(this.record) || bavail < blocks / 20 ? 'low' : 'enough'
   }
 
-  /** Reads the newest snapshot whose digest is known. */
+  /** Reads the newest version whose digest is known. A VolumeSnapshot may have arrived later, but is never promoted. */
   async findsDamage(signal: AbortSignal): Promise<boolean> {
-    const name = (await this.snapshotNames()).findLast((name) => this.#digests.has(name))
+    const name = (await this.snapshotNames()).findLast((name) => this.#digests.has(name) && !isUserSnapshot({ name }))
     if (!name) return false
     let difference = this.#digests.get(name)!
     await this.deleteSnapshot(scrubbed)
