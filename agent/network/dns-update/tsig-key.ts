@@ -6,15 +6,15 @@ export interface TsigKey {
 
 /** Reads the output of BIND's `tsig-keygen`, or `ALGORITHM:NAME:SECRET`. The error does not quote the text. */
 export function parseTsigKey(text: string): TsigKey {
-  const words = withoutComments(text)
-    .split(/[\s"{};]/)
-    .filter(Boolean)
-  if (words.filter((word) => word === 'algorithm').length > 1)
+  const statements = statementsOf(text)
+  const valuesOf = (keyword: string) =>
+    statements.filter(([first]) => first === keyword).map((words) => words.slice(1).join(''))
+  if (valuesOf('algorithm').length > 1)
     throw new Error('expected one TSIG key, but found several: copy the key for Skein to a file of its own')
-  const [algorithm = '', name = '', secret = ''] =
-    words.length === 1
-      ? words[0]!.split(':')
-      : ['algorithm', 'key', 'secret'].map((word) => words[words.indexOf(word) + 1])
+  const parts = statements.length > 0 ? ['algorithm', 'key', 'secret'].flatMap(valuesOf) : shortFormOf(text)
+  const [algorithm = '', name = '', wrapped = ''] = parts.length === 3 ? parts : []
+  // dnssec-keygen writes a long secret with spaces.
+  const secret = wrapped.replace(/\s/g, '')
   const labels = name.toLowerCase().replace(/\.$/, '').split('.')
   if (/^hmac-md5/i.test(algorithm))
     throw new Error('expected a TSIG key with SHA, because HMAC-MD5 is insecure: create a key with tsig-keygen')
@@ -27,9 +27,18 @@ export function parseTsigKey(text: string): TsigKey {
   return { name: labels.join('.'), algorithm: algorithm.toLowerCase(), secret: Buffer.from(secret, 'base64') }
 }
 
-/** BIND has three kinds of comment. A secret can contain `//`, but not after white space. */
-function withoutComments(text: string): string {
-  const lines = text.split('\n').map((line) => ` ${line}`.split(/#|[\s;{]\/\//)[0])
-  const [first, ...rest] = lines.join(' ').split('/*')
-  return [first, ...rest.map((part) => part.split('*/')[1] ?? '')].join(' ')
+/** Here `//` begins a comment only before white space, because a line of a wrapped secret can begin with it too. */
+function shortFormOf(text: string): string[] {
+  const lines = text.split('\n').map((line) => ` ${line}`.split(/#|\s\/\/\s/)[0])
+  return lines.join('').trim().split(':')
+}
+
+/** The words of each finished statement, without their quotes and without BIND's three kinds of comment. */
+function statementsOf(text: string): string[][] {
+  const statements: string[][] = [[]]
+  for (const [token, quoted] of text.matchAll(/"([^"]*)"|(?:#|\/\/).*|\/\*[\s\S]*?(?:\*\/|$)|[{};]|[^\s"{};#]+/g)) {
+    if (/^[{};]/.test(token)) statements.push([])
+    else if (!/^(?:#|\/[/*])/.test(token)) statements.at(-1)!.push(quoted ?? token)
+  }
+  return statements.slice(0, -1)
 }

@@ -59,18 +59,35 @@ export function acmeDns({ server = '', key }: DnsSettings): AddRecord {
   }
 }
 
-function parseAccounts(json: string): Map<string, AcmeDnsAccount> {
+/** The errors name an account by its position, because a misplaced password could stand where a domain belongs. */
+function parseAccounts(text: string): Map<string, AcmeDnsAccount> {
+  const form = '{"DOMAIN": ACCOUNT}'
+  let parsed: unknown
   try {
-    const entries = Object.entries<AcmeDnsAccount>(JSON.parse(json))
-    if (entries.length > 0 && entries.every(([, account]) => accountFields.every((name) => isToken(account[name]))))
-      return new Map([
-        ...entries.map(([name, account]) => [plainName(name).replace(/^\*\./, ''), account] as const),
-        ...entries,
-      ])
+    parsed = JSON.parse(text)
   } catch {
     // The parser's message could quote a password.
+    throw new Error(
+      'expected valid JSON as the acme-dns accounts: look for a trailing comma, a comment or a missing quote',
+    )
   }
-  throw new Error(`expected JSON that maps each domain to an acme-dns account with ${accountFields.join(', ')}`)
+  const entries = Object.entries<AcmeDnsAccount>(
+    typeof parsed === 'object' && !Array.isArray(parsed) ? { ...parsed } : {},
+  )
+  if (entries.length === 0) throw new Error(`expected a JSON object with at least one acme-dns account: ${form}`)
+  if (entries.some(([name]) => name === 'fulldomain'))
+    throw new Error(`expected the acme-dns account under the name of its domain: write ${form}`)
+  for (const [index, [, account]] of entries.entries()) {
+    const wrong = accountFields.filter((name) => !isToken(account?.[name]))
+    if (wrong.length > 0)
+      throw new Error(
+        `expected ${wrong.join(', ')} as text without spaces in acme-dns account ${index + 1}: copy the whole response of /register`,
+      )
+  }
+  return new Map([
+    ...entries.map(([name, account]) => [plainName(name).replace(/^\*\./, ''), account] as const),
+    ...entries,
+  ])
 }
 
 function apiAt(server: string) {

@@ -56,6 +56,24 @@ test.each(['rfc2136', 'acme-dns', 'cloudflare', 'other'])(
   },
 )
 
+const account = '{"username": "u", "password": "hush", "subdomain": "s", "fulldomain": "s.auth.test"}'
+
+test.each([
+  [`{"a.test": ${account},}`, 'trailing comma'],
+  ['{}', 'at least one'],
+  [`[${account}]`, 'at least one'],
+  [account, 'under the name of its domain'],
+  [
+    `{"a.test": ${account}, "hush": null}`,
+    'username, password, subdomain, fulldomain as text without spaces in acme-dns account 2',
+  ],
+  [`{"a.test": ${account.replace('hush', 'hush ')}}`, 'expected password as'],
+])('acme-dns says what is wrong with %s', (key, words) => {
+  const open = () => openProvider({ provider: 'acme-dns', server: 'http://127.0.0.1', key, checkServers: [] })
+  expect(open).toThrow(words)
+  expect(open).not.toThrow('hush')
+})
+
 test('Cloudflare: a token for one zone may be refused when it asks for a subdomain', async () => {
   await using api = serveApi((line) => {
     if (line.endsWith('?name=a.example.org')) return Response.json({}, { status: 403 })
@@ -73,6 +91,24 @@ test.each([
   '# ours\nhmac-sha256:skein://8=',
 ])('a TSIG key file can have comments: %j', (text) => {
   expect(parseTsigKey(text)).toEqual({ name: 'skein', algorithm: 'hmac-sha256', secret: Buffer.of(255, 255) })
+})
+
+test.each([
+  'key "secret" { algorithm hmac-sha256; secret "AAAA //8="; };',
+  'key secret { algorithm hmac-sha256; secret "AA\r\n\tAA\n//8="; };',
+  'key secret { secret AA AA//8=; algorithm hmac-sha256; };',
+  'hmac-sha256:secret:AAAA\n//8=\n',
+])('a TSIG secret with white space is read whole: %j', (text) => {
+  expect(parseTsigKey(text)).toEqual({ name: 'secret', algorithm: 'hmac-sha256', secret: Buffer.of(0, 0, 0, 255, 255) })
+})
+
+test.each([
+  'hmac-sha256:a:AAAA:BBBB',
+  'hmac-sha256:a:AAAA\nhmac-sha256:b:BBBB',
+  'key a { algorithm hmac-sha256; secret "AAAA"; secret "BBBB"; };',
+  'key a { algorithm hmac-sha256; secret "AAAA',
+])('a TSIG key that could be read only in part is refused: %j', (text) => {
+  expect(() => parseTsigKey(text)).toThrow('expected')
 })
 
 test('servers can be IPv6 addresses, and check servers must be addresses', () => {
