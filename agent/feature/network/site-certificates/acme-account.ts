@@ -10,7 +10,7 @@ interface Directory {
   newAccount: string
   newOrder: string
   renewalInfo?: string
-  meta?: { termsOfService?: string; externalAccountRequired?: boolean }
+  meta?: { termsOfService?: string; externalAccountRequired?: boolean; profiles?: Record<string, string> }
 }
 
 export interface Registration {
@@ -74,6 +74,12 @@ export class Account {
     if (typeof directory.newAccount !== 'string')
       throw new Error(`${issuer.server} is not an ACME directory: check the URL`)
     account.#directory = directory as Directory
+    const offered = Object.keys(directory.meta?.profiles ?? {})
+    // A server without profiles would ignore the field.
+    if (issuer.profile && !offered.includes(issuer.profile))
+      throw new Error(
+        `the ACME server has no profile ${issuer.profile}: ${offered.length > 0 ? `choose one of ${offered.join(', ')}` : 'it offers none, so leave the profile out'}`,
+      )
     const asked = registration ? await account.#application(registration) : { onlyReturnExisting: true }
     account.#url = (await account.post(directory.newAccount, asked)).location
     return account
@@ -88,6 +94,10 @@ export class Account {
 
   get hasRenewalInfo(): boolean {
     return this.#directory.renewalInfo !== undefined
+  }
+
+  get profile(): string | undefined {
+    return this.#issuer.profile || undefined
   }
 
   get newOrderUrl(): string {

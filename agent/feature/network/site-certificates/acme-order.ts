@@ -61,6 +61,7 @@ export async function placeOrder(account: Account, key: SiteKey, replaces?: stri
   try {
     const { location } = await account.post(account.newOrderUrl, {
       identifiers,
+      profile: account.profile,
       ...(account.hasRenewalInfo && { replaces }),
     })
     if (!location) throw new Error('the ACME server did not send the URL of the order')

@@ -12,6 +12,8 @@ export type KeyKind = (typeof keyKinds)[number]
 export interface Terms {
   issuer: string
   key: KeyKind
+  /** No annotation names the size, so a key of another size stays until its certificate is renewed. */
+  hasDefaultKeySize: boolean
   /** Its names beside the hosts, the common name first. */
   moreNames: string[]
   /** Applies to the cluster's own CA. An ACME server chooses the lifetime itself. */
@@ -60,12 +62,13 @@ export function termsOf(annotations: Annotations): Terms {
   const inMs = (duration: string) => (parseDuration(duration) ?? 0) / 1e6
   const size = text('private-key-size')
   const algorithm = text('private-key-algorithm')?.toUpperCase() ?? (Number(size) > 1000 ? 'RSA' : 'ECDSA')
-  const key = keyKinds.find((kind) => kind === `${algorithm} ${size ?? (algorithm === 'RSA' ? 2048 : 256)}`)
+  const key = keyKinds.find((kind) => kind === `${algorithm} ${size ?? (algorithm === 'RSA' ? 3072 : 384)}`)
   if (key === undefined)
     throw new Error(`${prefix}private-key-algorithm and -size: expected one of ${keyKinds.join(', ')}`)
   return {
     issuer: issuerNamedBy(annotations) ?? defaultIssuer,
     key,
+    hasDefaultKeySize: size === undefined,
     moreNames: `${text('common-name') ?? ''},${text('alt-names') ?? ''}`
       .toLowerCase()
       .split(',')

@@ -27,6 +27,7 @@ interface IssuerFlags extends RunningNodeFlags {
   agreeTerms?: boolean
   domains?: string
   caFile?: string
+  profile?: string
   eabId?: string
   eabKeyFile?: string
   namespaces?: string
@@ -125,6 +126,7 @@ const addIssuer: Subcommand<IssuerFlags> = {
         '--dns-check-servers <addresses>',
         "wait until these servers have the record (default: the zone's name servers)",
       )
+      .option('--profile <name>', "ACME profile of the certificates, such as tlsserver (default: the server's choice)")
       .option('--eab-id <id>', 'key ID for external account binding')
       .option('--eab-key-file <file>', 'file that contains the HMAC key for external account binding')
   },
@@ -166,6 +168,7 @@ async function issuerOf(
     agreeTerms = false,
     domains,
     caFile,
+    profile,
     eabId,
     eabKeyFile,
     namespaces,
@@ -189,6 +192,7 @@ async function issuerOf(
   return {
     name,
     email,
+    profile,
     agreesToTerms: agreeTerms,
     server: knownServers.get(server) ?? server,
     domains: domains?.split(',') ?? [],

@@ -57,7 +57,7 @@ const children = [
 ].map((command) => Bun.spawn(command, { env: { PEBBLE_VA_NOSLEEP: '1' }, stdout: 'ignore', stderr: 'ignore' }))
 
 const faults = { failsDownload: false, advisesRenewal: false }
-const orders: { replaces?: string }[] = []
+const orders: { replaces?: string; profile?: string }[] = []
 const realFetch = fetch
 const spy = spyOn(globalThis, 'fetch').mockImplementation((async (target: URL, init: RequestInit) => {
   const url = String(target)
@@ -65,6 +65,11 @@ const spy = spyOn(globalThis, 'fetch').mockImplementation((async (target: URL, i
   const response = await realFetch(url, init)
   if (response.ok && url.endsWith('/order-plz'))
     orders.push(JSON.parse(Buffer.from(JSON.parse(String(init.body)).payload, 'base64url').toString()))
+  if (url === server && response.ok) {
+    // Pebble 2.6 has no profiles, and ignores that field of an order.
+    const listed = (await response.json()) as { meta: object }
+    return Response.json({ ...listed, meta: { profiles: { default: '' }, ...listed.meta } })
+  }
   const isAdvised = faults.advisesRenewal && response.ok && url.includes('renewalInfo')
   return isAdvised ? Response.json({ suggestedWindow: { start: new Date(0), end: new Date(1000) } }) : response
 }) as typeof fetch)
@@ -116,7 +121,7 @@ test('adding an issuer checks the key, the zone and the update policy', async ()
       () => false,
     ),
   )
-  const add = (domain: string, key: string, allowed = ['default']) =>
+  const add = (domain: string, key: string, allowed = ['default'], profile = 'default') =>
     new Administration(options).addIssuer(
       {
         name: 'default',
@@ -125,6 +130,7 @@ test('adding an issuer checks the key, the zone and the update policy', async ()
         agreesToTerms: true,
         domains: [domain],
         namespaces: allowed,
+        profile,
         dns: { provider: 'rfc2136', server: dnsServer, key, checkServers: [dnsServer] },
       },
       AbortSignal.timeout(60_000),
@@ -134,6 +140,7 @@ test('adding an issuer checks the key, the zone and the update policy', async ()
   await expect(add('example.org', key)).rejects.toThrow('update policy')
   await expect(add('shop.example.org', key, [])).rejects.toThrow('must list its namespaces')
   await expect(add('moved.shop.example.org', key)).rejects.toThrow('is a CNAME')
+  await expect(add('shop.example.org', key, ['default'], 'huge')).rejects.toThrow('choose one of default')
   await add('shop.example.org', key)
 }, 120_000)
 
@@ -170,4 +177,5 @@ test('a certificate is renewed when the CA advises it', async () => {
   await elect()
   await eventWith('has a certificate from https')
   expect(orders.map(({ replaces }) => replaces)).toEqual([undefined, expect.stringContaining('.')])
+  expect(orders.map(({ profile }) => profile)).toEqual(['default', 'default'])
 }, 120_000)

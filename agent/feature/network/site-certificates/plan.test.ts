@@ -43,6 +43,21 @@ test.each([
 ])('%s by %p on day %d: %s', (hosts, signer, day, step) => expect(stepOf(hosts, signer, day)).toBe(step))
 
 test.each([
+  [{}, 'ECDSA 256', 'ECDSA 384', 'rest'],
+  [{ 'private-key-algorithm': 'RSA' }, 'RSA 2048', 'RSA 3072', 'rest'],
+  [{ 'private-key-algorithm': 'RSA' }, 'ECDSA 384', 'RSA 3072', 'order'],
+  [{ 'private-key-size': '384' }, 'ECDSA 256', 'ECDSA 384', 'order'],
+  [{ 'private-key-size': '256' }, 'ECDSA 384', 'ECDSA 256', 'order'],
+])('only a size that is asked for replaces a key before its renewal: %j with %s', (given, heldKey, nextKey, kind) => {
+  const terms = termsOf(
+    Object.fromEntries(Object.entries(given).map(([name, value]) => [`cert-manager.io/${name}`, value])),
+  )
+  const wish = { namespace: 'shop', secretName: 'tls', names: ['a.example.com'], terms, objects: [] }
+  const held = { signer: server, terms: `${heldKey}, 2160h`, names: wish.names, beginMs: 0, endMs: 90 * dayMs }
+  expect<string[]>([terms.key, nextStep(wish, held, { issuers, policy, nowMs: dayMs }).kind]).toEqual([nextKey, kind])
+})
+
+test.each([
   ['renew-before', '360h', 'rest until 75'],
   ['renew-before', '9000h', 'rest until 30'],
   ['renew-before-percentage', '50', 'rest until 45'],

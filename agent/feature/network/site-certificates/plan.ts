@@ -30,7 +30,8 @@ export function isAsDesired(held: StoredCertificate, wish: DesiredCertificate, n
   // Orders leave out covered names. A certificate that has them, from an earlier order, is just as good.
   const listed = (names: string[]) => (held.signer === ownIssuer ? names : withoutCoveredNames(names)).toSorted().join()
   const hasNames = listed(held.names) === listed(wish.names)
-  return hasNames && held.terms === termsText(wish) && nowMs < renewalMs(held, wish)
+  const compared = (terms: string) => (wish.terms.hasDefaultKeySize ? terms.replace(/ \d+,/, ',') : terms)
+  return hasNames && compared(held.terms) === compared(termsText(wish)) && nowMs < renewalMs(held, wish)
 }
 
 /** DNS-01 also proves names that do not lead to the cluster, so such an issuer is closed unless it lists namespaces. */

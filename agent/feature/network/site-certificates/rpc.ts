@@ -34,6 +34,7 @@ const issuerFields = {
   server: field.string,
   domains: field.array(field.string),
   caPem: field.optional(field.string),
+  profile: field.optional(field.string),
   email: field.optional(field.string),
   agreesToTerms: field.boolean,
   binding: field.optional(field.object({ id: field.string, key: field.string })),
@@ -50,7 +51,7 @@ const issuerFields = {
 
 /** Registers an ACME account and stores it as an issuer. */
 export const addIssuerCall = adminCall('certificate-add-issuer', issuerFields)
-  .delegable('name', 'domains', 'email', 'agreesToTerms', 'server', 'caPem')
+  .delegable('name', 'domains', 'email', 'agreesToTerms', 'server', 'caPem', 'profile')
   .logs('name', 'domains', 'email')
   .returns<void>()
 

@@ -32,6 +32,8 @@ export interface Issuer {
   /** The namespaces that may use it, or `*`. The default is all for HTTP-01, and none for DNS-01. */
   namespaces?: string[]
   dns?: DnsSettings
+  /** The ACME profile of its orders. By default the server chooses. */
+  profile?: string
 }
 
 const wordsOf = (text = '') => text.split(/[\s,]/).filter(Boolean)
@@ -89,6 +91,7 @@ export const issuerSchema = new SettingsSchema({
         return names
       },
     },
+    profile: { parse: (text) => text || undefined },
     dns: dnsKey,
     'dns-server': dnsKey,
     'dns-key': dnsKey,
@@ -145,11 +148,13 @@ export function issuerOf({ metadata, data }: Secret): Issuer {
     caPem: values['ca.crt'],
     domains: values.domains ?? [],
     namespaces: values.namespaces,
+    profile: values.profile,
     dns: dnsSettingsIn(decodeSecretData(data)),
   }
 }
 
-export function issuerSecretOf({ name, server, accountKey, caPem = '', domains, namespaces, dns }: Issuer): Secret {
+export function issuerSecretOf(issuer: Issuer): Secret {
+  const { name, server, accountKey, caPem = '', domains, namespaces, dns, profile } = issuer
   return {
     metadata: { name: issuerSecrets.prefix + name },
     type: issuerSecrets.type,
@@ -159,6 +164,7 @@ export function issuerSecretOf({ name, server, accountKey, caPem = '', domains, 
       'ca.crt': caPem,
       domains: domains.join(' '),
       ...(namespaces && { namespaces: namespaces.join(' ') }),
+      ...(profile && { profile }),
       ...(dns && {
         dns: dns.provider,
         'dns-server': dns.server ?? '',
@@ -208,6 +214,7 @@ export const state = (): Declaration[] => [
       'ca.crt': "The CA for the ACME server's own TLS certificate, if that CA is not publicly trusted.",
       domains: 'The domains that use this issuer. If empty, the issuer is used for every public name.',
       namespaces: 'The namespaces that may use this issuer, or `*`. Required with `dns`, as is `domains`.',
+      profile: "The ACME profile of new orders, such as `tlsserver`. The default is the server's choice.",
       dns: 'The DNS-01 provider: `rfc2136`, `acme-dns` or `cloudflare`. Without it, the issuer uses HTTP-01.',
       'dns-server': "`HOST[:PORT]` of the zone's primary server, or the URL of the provider's API.",
       'dns-key': 'The TSIG key, the acme-dns accounts or the Cloudflare API token.',
