@@ -41,7 +41,7 @@ export const differences: Difference[] = [
     explains: ({ probe, skein }) => probe.host === 'mtls-plain.test' && !probe.tls && skein.status === '400',
   },
   {
-    text: "Header names with underscores are passed on, unless they resemble one of `auth-response-headers`, a client certificate header or a custom header that a snippet sets. A client's `Forwarded` header is dropped.",
+    text: "Header names with underscores are passed on, unless they resemble a header that the proxy sets or removes. A client's `Forwarded` header is dropped.",
     explains: ({ probe, field }) =>
       (/^request \w+_/.test(field) && ['plain.test', 'oauth2.test', 'global.test'].includes(probe.host)) ||
       field === 'request forwarded',

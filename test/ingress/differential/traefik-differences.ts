@@ -57,10 +57,10 @@ export const differences: Difference[] = [
     explains: ({ probe, field }) => probe.host === 'compress.test' && field === 'response vary',
   },
   {
-    text: 'An Ingress without Middlewares is served like any other: `web` does not keep it off port 443, and the pod gets the path and `X-Forwarded-Prefix` as the client sent them. Its `Prefix` paths match whole segments, unless it sets a priority, matcher or syntax.',
+    text: 'An Ingress without Middlewares is served like any other: `web` does not keep it off port 443, and the pod gets the path as the client sent it. Its `Prefix` paths match whole segments, unless it sets a priority, matcher or syntax.',
     explains: ({ probe, field }) =>
       probe.host === 'ingress.test' &&
-      (field === 'status' ? Boolean(probe.tls) || probe.path === '/apix' : /^path$|prefix$/.test(field)),
+      (field === 'status' ? Boolean(probe.tls) || probe.path === '/apix' : field === 'path'),
   },
   {
     text: "An Ingress's `Exact` path wins over its prefixes. Traefik prefers a prefix whose rule is longer.",

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'bun:test'
+import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
-import { connect } from 'node:net'
+import { createSecureServer } from 'node:http2'
+import { type AddressInfo, connect } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { configmaps, ingressclasses, ingresses, nodes } from '../../../../api/schema/generated/resources.ts'
 import { until, untilEqual } from '../../../../test/lab/until.ts'
@@ -307,6 +309,65 @@ test('pods come and go without a reload; a cookie keeps a client with its pod; a
   await lab.answers('a', 'http://sticky.test/')
   expect(lab.watch.proxy!.reloads).toBe(reloads)
   expect(await lab.who('http://sticky.test/', '-H', 'try: always')).toBe('one')
+})
+
+test('backends that share a sticky cookie each keep their pod, also when the other loses its own', async () => {
+  const [web, api] = ['web', 'api'].map((name) => [1, 2, 3].map((number) => lab.pod(`${name}-${number}`)))
+  await Promise.all([lab.service('web', web!), lab.service('api', api!)])
+  await lab.ingress('shared', {
+    paths: [
+      ['/', 'Prefix', 'web'],
+      ['/api', 'Prefix', 'api'],
+    ],
+    annotations: { affinity: 'cookie', 'session-cookie-path': '/', 'session-cookie-name': 'my.route' },
+  })
+  const jar = `${lab.directory}/cookies`
+  const visit = (path: string) => lab.ask(`http://shared.test${path}`, '-b', jar, '-c', jar, '-b', 'own=1.2')
+  const pods = async () => [(await visit('/')).pod, (await visit('/api')).pod]
+  const first = await pods()
+  for (let round = 0; round < 2; round++) expect(await pods()).toEqual(first)
+  expect((await visit('/api')).headers!.cookie).toBe('own=1.2')
+  const rest = api!.filter((_, index) => `api-${index + 1}` !== first[1])
+  lab.setEndpoints('default/api', rest)
+  await until('the client has another pod', async () => (await visit('/api')).pod !== first[1])
+  const second = await pods()
+  expect(second[0]).toBe(first[0]!)
+  lab.setEndpoints('default/api', api!)
+  await lab.answers(first[1]!, 'http://shared.test/api')
+  for (let round = 0; round < 2; round++) expect(await pods()).toEqual(second)
+})
+
+test('one port serves both gRPC and WebSockets', async () => {
+  const { 'tls.crt': cert, 'tls.key': key } = await lab.certificate('both.test')
+  const server = createSecureServer({ cert, key, allowHTTP1: true }, (request, response) =>
+    response.end(JSON.stringify({ pod: `HTTP/${request.httpVersion}` })),
+  )
+  using _closing = { [Symbol.dispose]: () => void server.close() }
+  await lab.other.enter(() => once(server.listen(0, otherAddress), 'listening'))
+  const endpoints = [`${otherAddress}:${(server.address() as AddressInfo).port}`]
+  const scheme = { 'traefik.ingress.kubernetes.io/service.serversscheme': 'https' }
+  const withProtocol = (appProtocol: string) => ({ spec: { clusterIP: 'None', ports: [{ port: 80, appProtocol }] } })
+  await lab.service('both', endpoints, { metadata: { annotations: scheme } })
+  await lab.service('pinned', endpoints, withProtocol('https'))
+  await lab.service('older', [lab.pod('older', { cert, key })], { metadata: { annotations: scheme } })
+  // This pod has no WebSockets over HTTP/2.
+  await lab.service('h2c', [lab.pod('h2c')], withProtocol('kubernetes.io/h2c'))
+  const annotations = { 'traefik.ingress.kubernetes.io/router.entrypoints': 'web' }
+  await Promise.all(
+    ['both', 'pinned', 'older', 'h2c'].map((name) =>
+      lab.ingress(name, { paths: [['/', 'Prefix', name]], annotations }),
+    ),
+  )
+  const upgrade = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==']
+  expect(await lab.who('http://both.test/')).toBe('HTTP/2.0')
+  expect(await lab.who('http://both.test/', ...upgrade.flatMap((line) => ['-H', line]))).toBe('HTTP/1.1')
+  expect(await lab.who('http://pinned.test/')).toBe('HTTP/1.1')
+  expect(await lab.who('http://older.test/')).toBe('older')
+  for (const host of ['h2c.test', 'older.test']) {
+    const socket = await lab.webSocket(host)
+    expect(await socket.echoes()).toBe(true)
+    socket.close()
+  }
 })
 
 test('TLS is passed through beside hosts whose TLS ends here, and spoken to a pod', async () => {

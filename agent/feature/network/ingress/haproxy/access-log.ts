@@ -18,15 +18,19 @@ export const logBuffer = section('ring access', [
 ])
 
 /** The query and all headers but Host are left out, because they often contain credentials. */
-const line =
+const line = (status: string) =>
   '{"time":"%[date,utime(%Y-%m-%dT%H:%M:%SZ)]","client":"%[src]","host":"%[var(txn.host),bytes(0,253),json(utf8s)]",' +
-  '"method":"%[capture.req.method,bytes(0,32),json(utf8s)]","path":"%[var(txn.logged),json(utf8s)]","status":%ST,"bytes":%B,' +
+  `"method":"%[capture.req.method,bytes(0,32),json(utf8s)]","path":"%[var(txn.logged),json(utf8s)]","status":${status},"bytes":%B,` +
   '"durationMs":%Ta,"backend":"%b","endpoint":"%s","termination":"%ts"}'
 
 /** For a frontend. A backend can override `isOn` for its own requests. */
 export const logRules = (isOn: boolean): Lines => [
   `log ring@access len ${maxLineBytes} format raw local0`,
-  `log-format ${word(line)}`,
+  // HAProxy forgets the status of its own response if that ends a connection attempt to a pod.
+  'http-after-response set-var(txn.sent) status',
+  `log-format ${word(line('%[var(txn.sent,-1)]'))}`,
+  // For failed handshakes and malformed requests, which reach no rule.
+  `error-log-format ${word(line('%ST'))}`,
   'option dontlognull',
   'http-request set-var(txn.logged) path,bytes(0,1024)',
   !isOn && 'http-request set-log-level silent',

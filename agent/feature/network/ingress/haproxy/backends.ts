@@ -3,8 +3,10 @@ import type { Authority } from '../model/model.ts'
 import { digestOf, type Target, type Upstream } from '../model/model.ts'
 import { isInRange } from '../model/source-address.ts'
 import { sourceRules } from './access-rules.ts'
-import { cookieRule, requestPolicyRules } from './request-policy.ts'
+import { failureRules } from './failures.ts'
+import { requestPolicyRules } from './request-policy.ts'
 import type { RuleContext } from './rule-context.ts'
+import { cookieOption, stickyRules } from './sticky-cookie.ts'
 import { duration, type Lines, section, word } from './syntax.ts'
 
 export interface Backend {
@@ -43,8 +45,18 @@ export const clientTimeoutMs = 300_000
 const setClientTimeout = 'http-request set-timeout client'
 /** A gRPC stream may be idle for a long time. */
 const streamTimeoutMs = 3600_000
+const isGrpc = '{ req.fhdr(content-type) -m beg application/grpc }'
 /** To be mirrored, a body must fit into one HAProxy buffer together with its headers. */
 const maxMirroredBytes = 16_384
+
+/** WebSockets always use HTTP/1.1, because few servers accept them over HTTP/2 (RFC 8441). */
+const protocolOptions: Record<Upstream['protocol'], string> = {
+  http: '',
+  https: '',
+  h2c: ' proto h2 ws h1',
+  h2: ' alpn h2 ws h1',
+  negotiated: ' alpn h2,http/1.1 ws h1',
+}
 
 /** The backends of a configuration. Each is named after what it does, so that equal targets share one. */
 export class Backends {
@@ -86,12 +98,12 @@ export class Backends {
   }
 
   #serverOptions({ protocol, tls: { serverName, authority, certificate } = {} }: Upstream): string {
-    if (protocol === 'http' || protocol === 'h2c') return protocol === 'h2c' ? ' proto h2' : ''
+    if (protocol === 'http' || protocol === 'h2c') return protocolOptions[protocol]
     return [
       ` ssl verify ${authority ? `required ${this.trusting(authority)}` : 'none'}`,
       ` sni ${serverName ? `str(${word(serverName)})` : 'var(txn.host)'}`,
       certificate ? ` crt ${this.#file(`${certificate.id}.pem`, certificate.pem)}` : '',
-      protocol === 'h2' ? ' alpn h2' : '',
+      protocolOptions[protocol],
     ].join('')
   }
 
@@ -106,15 +118,13 @@ export class Backends {
           `description ${word(namespace)}`,
           'stick-table type binary len 20 size 32k expire 1h store gpt(2),conn_cur',
         ]),
-      // Each subrequest arrives on a new connection, for which HAProxy would otherwise open a new one too.
-      backend: (to) =>
-        this.#http({ weight: 1, to, treatment: {} }, ['http-reuse always', 'retry-on conn-failure empty-response']),
+      backend: (to) => this.#http({ weight: 1, to, treatment: {} }, true),
       spell: (name) => void this.needs.headerNames.add(name),
     }
   }
 
-  #http({ to, treatment }: Target, more: Lines = []): string {
-    const rules = [trackRoute, ...requestPolicyRules(treatment, this.#context()), ...more]
+  #http({ to, treatment }: Target, isForSubrequests = false): string {
+    const rules = [trackRoute, ...requestPolicyRules(treatment, this.#context())]
     this.needs.headBytes = Math.max(this.needs.headBytes, treatment.headBytes ?? 0)
     this.needs.accessLog ||= treatment.logsRequests === true
     if (typeof to === 'number') return this.#add([...rules, `http-request deny status ${to}`])
@@ -127,6 +137,16 @@ export class Backends {
       to.tls && `server files unix@/none.sock disabled${options}`,
       ...(treatment.hashBy ? ['balance hash var(txn.hash)', 'hash-type consistent'] : []),
       isPatient && `${setClientTimeout} ${duration(answerTimeoutMs)}`,
+      ...(to.protocol === 'negotiated' && answerTimeoutMs === undefined
+        ? [setClientTimeout, 'http-request set-timeout server'].map(
+            (rule) => `${rule} ${duration(streamTimeoutMs)} if ${isGrpc}`,
+          )
+        : []),
+      // Each subrequest arrives on a new connection, for which HAProxy would otherwise open a new one too.
+      isForSubrequests && 'http-reuse always',
+      ...failureRules(isForSubrequests ? 'all' : treatment.repeatsNothing ? 'none' : 'idempotent'),
+      // A pod that has only closed an idle connection keeps its clients.
+      (sticky || treatment.hashBy || to.hasAffinity) && 'option redispatch 2',
       ...rules,
       mirrors.length > 0 &&
         `http-request wait-for-body time 1m if { req.hdr_val(content-length) 1:${maxMirroredBytes} }`,
@@ -135,7 +155,7 @@ export class Backends {
         const mirror = this.nameOf({ weight: 1, to: upstream, treatment: { requestHeaders } })
         return `http-request lua.mirror ${mirror} if { rand(${luckRange}) lt ${Math.round(share * luckRange)} }`
       }),
-      sticky && cookieRule(sticky),
+      ...(sticky ? stickyRules(sticky) : []),
       treatment.connectAttempts !== undefined && `retries ${treatment.connectAttempts - 1}`,
       connectTimeoutMs !== undefined && `timeout connect ${duration(connectTimeoutMs)}`,
       answerTimeoutMs !== undefined && `timeout server ${duration(answerTimeoutMs)}`,
@@ -143,7 +163,7 @@ export class Backends {
     return this.#add(
       lines,
       to,
-      (endpoint) => options + (sticky ? ` cookie ${digestOf(to.name + endpoint)}` : ''),
+      (endpoint) => options + (sticky ? cookieOption(to, endpoint) : ''),
       sticky !== undefined,
     )
   }

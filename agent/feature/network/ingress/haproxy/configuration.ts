@@ -7,8 +7,10 @@ import { logBuffer } from './access-log.ts'
 import actions from './actions.lua' with { type: 'text' }
 import { type Backend, Backends, clientTimeoutMs, endpointsOf } from './backends.ts'
 import { bufferBytes, maxConnections, type Resources, reservedBytes } from './capacity.ts'
+import failures from './failures.lua' with { type: 'text' }
 import { type FrontendContext, Frontends } from './frontends.ts'
 import { headerSpellings } from './header-spellings.ts'
+import headers from './headers.lua' with { type: 'text' }
 import { jailName, standInName } from './paths.ts'
 import requests from './requests.lua' with { type: 'text' }
 import subrequests from './subrequests.lua' with { type: 'text' }
@@ -153,7 +155,9 @@ function globalSection(machine: Machine, { backends: { needs }, settings, file }
     // HAProxy's HTTP client is unused, and would read the machine's CA certificates at every start.
     'httpclient.ssl.verify none',
     'httpclient.resolvers.disabled on',
-    ...[actions, requests, subrequests, reports].map((script) => `lua-load-per-thread ${file('lua', [script])}`),
+    ...[actions, failures, headers, requests, subrequests, reports].map(
+      (script) => `lua-load-per-thread ${file('lua', [script])}`,
+    ),
   ])
 }
 

@@ -1,9 +1,22 @@
 /** Who the client is and what it requested, also behind other proxies. */
 import type { ProxySettings } from '../model/proxy-settings.ts'
+import { findOddNames, removeOtherSpellings } from './other-spellings.ts'
 import { type Lines, word } from './syntax.ts'
 
 /** How many trusted proxies in a row are followed. */
 const maxHops = 6
+
+/** The request's forwarding headers come from a trusted HTTP proxy, or from this proxy's own subrequest. */
+export const isVouchedFor = '{ var(txn.vouched) -m found }'
+
+const ownHeaders = ['x-real-ip', ...['for', 'host', 'proto', 'port'].map((name) => `x-forwarded-${name}`)]
+
+/** A proxy in the pod would delete the headers that the client lists in Connection, also those that are set here. */
+const connectionRules = [
+  'acl upgrades req.hdr(connection) -i -m str upgrade',
+  'http-request set-header connection Upgrade if upgrades',
+  'http-request del-header connection unless upgrades',
+]
 
 /**
  * Pods trust these headers, so only a trusted proxy's values are kept.
@@ -36,6 +49,10 @@ export function forwardingRules(port: number, scheme: string, { trusted }: Proxy
     trusted?.usesProxyProtocol && 'http-request set-var(txn.scheme) str(https) if { fc_rcvd_proxy } { dst_port 443 }',
     ...hops.flat(),
     ...(trusted?.forwardsOrigin ? origin : []),
+    `http-request set-var(txn.vouched) bool(1) if { so_name -m str self }${trusted?.forwardsOrigin ? ` || ${behind}` : ''}`,
+    ...connectionRules,
+    findOddNames,
+    ...removeOtherSpellings(ownHeaders),
     'http-request del-header forwarded',
     'http-request set-header x-forwarded-for %[src]',
     trusted?.keepsChain &&

@@ -1,12 +1,14 @@
 /** Translates a RequestPolicy into the rules of an HAProxy backend. */
 import { escapedPattern } from '../model/checks.ts'
-import { type Redirect, type RequestPolicy, type StickyCookie, stepsOf } from '../model/model.ts'
+import { type Redirect, type RequestPolicy, stepsOf } from '../model/model.ts'
 import type { Header, HeaderEdits, Template } from '../model/template.ts'
 import { authenticationRules, certificateRules, limitRules, sourceRules, subrequest } from './access-rules.ts'
 import { corsRules, literalCorsRules, staticCorsRules } from './cors-rules.ts'
+import { isVouchedFor } from './forwarding.ts'
+import { removeOtherSpellings } from './other-spellings.ts'
 import { normalizePath, pathGroups, pathRules, rewriteRules, substitutionRules } from './path-rules.ts'
 import type { RuleContext } from './rule-context.ts'
-import { type Lines, literal, patternMark, regex, urlText, word } from './syntax.ts'
+import { type Lines, literal, patternMark, regex, word } from './syntax.ts'
 import { format, withVariables } from './templates.ts'
 
 const isHttps = '{ var(txn.scheme) -m str https }'
@@ -17,6 +19,8 @@ export function requestPolicyRules(policy: RequestPolicy, context: RuleContext):
   const rules = steps.map((step) => stepRules(step, context))
   const lines = [
     logsRequests !== undefined && `http-request set-log-level ${logsRequests ? 'info' : 'silent'}`,
+    ...(policy.proxyOnlyHeaders ?? []).map((name) => `http-request del-header ${word(name)} unless ${isVouchedFor}`),
+    ...removeOtherSpellings(policy.proxyOnlyHeaders ?? []),
     hashBy && `http-request set-var-fmt(txn.hash) ${format(hashBy)}`,
     ...(rules.length === 1 ? rules[0]! : nested(rules)),
     steps.some(({ maxBodyBytes }) => maxBodyBytes) && 'filter lua.body-limit',
@@ -77,6 +81,9 @@ function stepRules(policy: RequestPolicy, context: RuleContext): Lines {
     ...(rewrite ? rewriteRules(rewrite) : []),
     redirect && `http-request redirect location ${location(redirect)} code ${redirect.status}`,
     ...(policy.requestHeaders ?? []).flatMap((edits) => headerRules('http-request', edits, format, context)),
+    ...removeOtherSpellings(
+      (policy.requestHeaders ?? []).flatMap(({ set = [], remove = [] }) => [...set.map(({ name }) => name), ...remove]),
+    ),
     ...response.rules,
   ]
 }
@@ -110,26 +117,6 @@ function responseRules(policy: RequestPolicy, context: RuleContext): { preparati
   return { preparation, rules }
 }
 
-export function cookieRule({
-  name,
-  path,
-  maxAgeSeconds,
-  isSecure,
-  allowsScripts,
-  sameSite,
-  domain,
-}: StickyCookie): string {
-  const attributes = Object.entries({
-    Path: path && urlText(path),
-    'Max-Age': maxAgeSeconds,
-    SameSite: sameSite,
-    Domain: domain,
-  })
-    .filter(([, value]) => value)
-    .map(([key, value]) => ` attr ${word(`${key}=${value}`)}`)
-  return `cookie ${word(name)} insert indirect nocache${allowsScripts ? '' : ' httponly'}${isSecure ? ' secure' : ''}${attributes.join('')}`
-}
-
 function location(redirect: Redirect): string {
   if ('location' in redirect) return format(redirect.location)
   const { scheme, host, port } = redirect
@@ -141,7 +128,7 @@ const neverEmpty = new Set(['scheme', 'client', 'method', 'requestId'])
 
 function headerRules(
   when: string,
-  { set = [], add = [], remove = [], removeSpellings = [] }: HeaderEdits,
+  { set = [], add = [], remove = [] }: HeaderEdits,
   text: (value: Template) => string,
   context: RuleContext,
 ): Lines {
@@ -160,14 +147,6 @@ function headerRules(
     }
   return [
     ...remove.map((name) => `${when} del-header ${word(name)}`),
-    ...(removeSpellings.length > 0
-      ? [
-          `${when} unset-var(txn.copied)`,
-          `${when} set-var(txn.auth) int(0)`,
-          `${when} lua.copy-identity ${word(`,${removeSpellings.join().toLowerCase()}`)}`,
-          `${when} deny status 500 unless { var(txn.copied) -m found }`,
-        ]
-      : []),
     ...set.flatMap(write('set')),
     ...add.flatMap(write('add')),
   ]

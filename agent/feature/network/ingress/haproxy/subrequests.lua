@@ -19,11 +19,11 @@ local function request_text(head, backend, client_headers, only)
   if backend then lines[#lines + 1] = 'skein-mirror: ' .. backend end
   if method ~= 'GET' and method ~= 'HEAD' then lines[#lines + 1] = 'content-length: 0' end
   for name, value in own:gmatch('\n([^:]+):([^\n]*)') do
-    given[name:lower()] = true
+    given[name:lower():gsub('%W', '-')] = true
     if value ~= '' then lines[#lines + 1] = name .. ': ' .. value end
   end
   for line, name in client_headers:gmatch('(([^:\r\n]+):[^\r\n]*)') do
-    if not (given[name:gsub('_', '-')] or given[name] or hop_by_hop[name]) and (not only or only[name]) then
+    if not (given[name:gsub('%W', '-')] or hop_by_hop[name]) and (not only or only[name]) then
       lines[#lines + 1] = line
     end
   end
@@ -106,20 +106,6 @@ core.register_action('authenticate', { 'http-req' }, function(txn, variable, to,
   txn:set_priv(response.headers)
   txn:set_var('txn.auth', response.status)
 end, 4)
-
-core.register_action('copy-identity', { 'http-req' }, function(txn, names)
-  local verified = txn:get_var('txn.auth') ~= 0 and txn:get_priv() or {}
-  -- CGI and its successors read Remote_User as Remote-User.
-  local protected = set_of(names:gsub('_', '-'))
-  for name in pairs(txn.http:req_get_headers()) do
-    if protected[name:gsub('_', '-')] then txn.http:req_del_header(name) end
-  end
-  for name in pairs(set_of(names)) do
-    local value = table.concat(verified[name] or {}, ', ')
-    if value ~= '' then txn.http:req_add_header(name, value) end
-  end
-  txn:set_var('txn.copied', true)
-end, 1)
 
 -- If the page cannot be fetched, the client gets the pod's own response.
 core.register_action('error-page', { 'http-res' }, function(txn, variable, to)

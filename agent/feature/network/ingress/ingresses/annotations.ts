@@ -16,6 +16,7 @@ import { Reading } from '../nginx/reading.ts'
 import { requestPolicy } from '../nginx/request-policy.ts'
 import { type PathRewrite, redirect, rewriteTarget } from '../nginx/rewrites.ts'
 import { few } from '../nginx/values.ts'
+import { traefikHeaders } from '../traefik/middlewares.ts'
 import { protectiveKeys, type Router, readRouter, tlsOptionsKey } from '../traefik/router-annotations.ts'
 
 export interface IngressAnnotations {
@@ -84,6 +85,7 @@ export function readIngressAnnotations(
     treatment: {
       ...ofRequests.treatment,
       ...policy,
+      proxyOnlyHeaders: guessesTls && !policy ? traefikHeaders : undefined,
       allowFrom: access.allowFrom,
       denyFrom: access.denyFrom,
       forcesTls: from.read('force-ssl-redirect', flag) || router.only === 'https' || passesTls,

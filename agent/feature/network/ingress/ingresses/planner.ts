@@ -19,7 +19,7 @@ import type { Sources } from '../model/sources.ts'
 import type { ClusterSettings } from '../nginx/config-map.ts'
 import type { PlannedIngressRoute } from '../traefik/ingress-route.ts'
 import { routerPath, routerPatterns } from '../traefik/router-annotations.ts'
-import { withHostHeader } from '../traefik/services.ts'
+import { traefikProtocol, withHostHeader } from '../traefik/services.ts'
 import { addAliases } from './aliases.ts'
 import { hasAccessRules, type IngressAnnotations, mayHaveAccessRules, readIngressAnnotations } from './annotations.ts'
 import { HostRules } from './host-rules.ts'
@@ -235,7 +235,7 @@ export class IngressPlanner {
     })
     if (usesStandby) return { weight: 1, to: wishes.standby!, treatment }
     if (!upstream) return { weight: 1, to: 503, treatment }
-    const protocol = wishes.protocol ?? (wishes.guessesTls && upstream.suggestsTls ? 'https' : upstream.protocol)
+    const protocol = wishes.protocol ?? (wishes.guessesTls ? traefikProtocol(upstream) : upstream.protocol)
     return withHostHeader({ weight: 1, to: { ...upstream, protocol, tls: wishes.backendTls }, treatment })
   }
 }

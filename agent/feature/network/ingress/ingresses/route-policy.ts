@@ -56,7 +56,6 @@ export function routePolicy(
     pathPattern: pattern,
     requestHeaders: [
       ...common.requestHeaders,
-      { removeSpellings: identity.map(({ name }) => name) },
       setOrRemove([...identity, ...(route.usesStandby ? standbyHeaders(route, '503') : [])]),
       ...(own.requestHeaders ?? []),
       { remove: passwords && ['authorization'] },

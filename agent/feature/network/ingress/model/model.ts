@@ -12,14 +12,15 @@ export interface Upstream {
   endpoints: string[]
   /** The endpoints for routes with a sticky cookie, which leave an unreachable node later. By default `endpoints`. */
   stickyEndpoints?: string[]
-  protocol: 'http' | 'https' | 'h2c' | 'h2'
+  /** `negotiated` is TLS with HTTP/2 or HTTP/1.1, as the pod chooses. */
+  protocol: 'http' | 'https' | 'h2c' | 'h2' | 'negotiated'
   /** ClientIP session affinity. */
   hasAffinity: boolean
   /** The sticky cookie from the Service's annotations. */
   sticky?: StickyCookie
   /** The Service asks for its own name in the Host header. */
   hidesHost?: boolean
-  /** The port is 443 or its name begins with `https`, and the Service names no protocol. */
+  /** The port has no `appProtocol`, and Traefik would use TLS for it. */
   suggestsTls?: boolean
   /** Without an `authority` the server's certificate is not verified. `serverName` is by default the request's host. */
   tls?: { serverName?: string; authority?: Authority; certificate?: Certificate }
@@ -179,6 +180,10 @@ export interface RequestPolicy {
   /** Overrides the proxy's setting. */
   logsRequests?: boolean
   sticky?: StickyCookie
+  /** Request headers that are removed first, unless a trusted proxy has sent the request. */
+  proxyOnlyHeaders?: string[]
+  /** Even an idempotent request is not sent again after a pod may have received it. */
+  repeatsNothing?: boolean
   connectAttempts?: number
   connectTimeoutMs?: number
   /** How long to wait for the pod's response. */

@@ -39,10 +39,9 @@ export interface Header {
   value: Template
 }
 
+/** In a request, `set` and `remove` also remove the names that differ only in their punctuation. */
 export interface HeaderEdits {
   set?: Header[]
   add?: Header[]
   remove?: string[]
-  /** For requests. Also removes the names with underscores for hyphens: CGI and its successors read Remote_User as Remote-User. */
-  removeSpellings?: string[]
 }

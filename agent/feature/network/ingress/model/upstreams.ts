@@ -216,5 +216,6 @@ export class Upstreams {
 
 function protocolOf(scheme: string | undefined, { appProtocol, port, name = '' }: ServicePort) {
   const named = scheme ?? appProtocol?.toLowerCase()
-  return { protocol: protocols.get(named) ?? 'http', suggestsTls: !named && (port === 443 || name.startsWith('https')) }
+  const suggestsTls = !appProtocol && (scheme ? scheme === 'https' : port === 443 || name.startsWith('https'))
+  return { protocol: protocols.get(named) ?? 'http', suggestsTls }
 }

@@ -4,14 +4,14 @@ import { byName, closes, ignored, supported } from '../model/catalogue.ts'
 const ownNamespace = 'The object must be in the namespace of the Ingress.'
 const destination = 'A host outside the namespace must be [allowed](ingress.md#destinations-outside-the-namespace).'
 const streamed = 'Bodies are streamed.'
-const retries = 'A failed connection is retried three times, each with the next pod.'
+const retries = 'A request gets [up to four attempts](ingress.md#retries-and-cancellation).'
 const noFirewall = 'There is no web application firewall.'
 
 const common = [
   ignored('proxy-buffering proxy-request-buffering', streamed, 'off'),
   ignored('client-body-buffer-size proxy-buffers-number proxy-busy-buffers-size proxy-max-temp-file-size', streamed),
   ignored('proxy-http-version', '', '1.1'),
-  ignored('proxy-next-upstream proxy-next-upstream-timeout proxy-next-upstream-tries', retries),
+  ignored('proxy-next-upstream-timeout proxy-next-upstream-tries', retries),
   ignored('load-balance', '', 'round_robin'),
   ignored('service-upstream', 'Requests go directly to the pods.', 'false'),
   ignored('limit-rate limit-rate-after', 'Bandwidth is not limited.', '0'),
@@ -39,6 +39,10 @@ export const annotationCatalogue = byName([
     from-to-www-redirect permanent-redirect permanent-redirect-code temporal-redirect temporal-redirect-code limit-allowlist
     limit-whitelist limit-burst-multiplier mirror-host proxy-connect-timeout proxy-redirect-to proxy-ssl-name upstream-hash-by
     upstream-vhost x-forwarded-prefix default-backend`),
+  supported(
+    'proxy-next-upstream',
+    'Without `error`, as in `off`, no request is [sent twice](ingress.md#retries-and-cancellation). Other conditions have no effect.',
+  ),
   supported('canary', 'A canary uses the `affinity` and `upstream-hash-by` of its main Ingress.'),
   supported('session-cookie-expires', 'Sets `Max-Age`.'),
   supported('auth-type', '`digest` closes the site.'),
@@ -91,7 +95,7 @@ export const annotationCatalogue = byName([
 /** ConfigMap keys that are the defaults of the annotations with the same names. */
 export const annotationDefaults = supported(
   `proxy-body-size proxy-connect-timeout proxy-read-timeout proxy-send-timeout proxy-cookie-domain proxy-cookie-path
-  proxy-redirect-from proxy-redirect-to ssl-redirect force-ssl-redirect`,
+  proxy-next-upstream proxy-redirect-from proxy-redirect-to ssl-redirect force-ssl-redirect`,
   'The default of the annotation.',
 )
 

@@ -227,6 +227,10 @@ test('a body without a length is limited, a WebSocket is not, and the access log
     path: '/up',
   })
   expect(lines.filter(({ host }) => host !== 'small.test')).toEqual([])
+  await lab.who('http://small.test:443/')
+  await lab.who('http://small.test/', '-H', 'bad name: 1')
+  await until('the malformed request is logged', () => readFileSync(path, 'utf8').includes('"status":400'))
+  for (const line of readFileSync(path, 'utf8').trim().split('\n')) expect(JSON.parse(line).client).toBeString()
 })
 
 test('limits count each client behind a trusted proxy', async () => {
@@ -239,6 +243,12 @@ test('limits count each client behind a trusted proxy', async () => {
   expect(await lab.who(...second)).toBe(503)
   socket.close()
   await lab.answers('one', ...second)
+})
+
+test("an Ingress for Traefik takes Traefik's headers from a trusted proxy", async () => {
+  await lab.ingress('behind', { annotations: { 'traefik.ingress.kubernetes.io/router.entrypoints': 'web' } })
+  const { headers } = await lab.ask('http://behind.test/', '-H', 'x-forwarded-prefix: /shop')
+  expect(headers!['x-forwarded-prefix']).toBe('/shop')
 })
 
 test('hashing keeps a key with its pod, and a mirror gets a copy', async () => {

@@ -31,7 +31,7 @@ export function requestPolicy(from: Reading, settings: ClusterSettings, verified
     limits: limits(from, settings),
     maxBodyBytes: from.read('proxy-body-size', sizeBytes),
     requestHeaders: [
-      { removeSpellings: replaced.filter((name) => !isRead(name)) },
+      { remove: replaced.filter((name) => !isRead(name)) },
       setOrRemove([...set, ...(snippet?.request ?? [])]),
     ],
     responseHeaders: [...(snippet?.response ?? []), ...(custom ? [custom] : [])],
@@ -47,6 +47,7 @@ export function requestPolicy(from: Reading, settings: ClusterSettings, verified
     headBytes: from.read('proxy-buffer-size', sizeBytes),
     logsRequests: from.read('enable-access-log', flag),
     sticky: sticky(from),
+    repeatsNothing: from.read('proxy-next-upstream', (text) => !text.split(/\s+/).includes('error')),
     connectTimeoutMs: timeoutMs('connect'),
     answerTimeoutMs: Math.max(timeoutMs('read') ?? 0, timeoutMs('send') ?? 0) || undefined,
   }

@@ -18,10 +18,7 @@ export interface MiddlewareContext {
 function basicAuth(options: Fields, { sources, middleware }: MiddlewareContext): RequestPolicy {
   const realm = checkedText(options.text('realm') ?? 'traefik', 256)
   const name = options.text('headerField')
-  const edits = checkedHeaders({
-    set: name ? [{ name, value: [{ of: 'user' as const }] }] : [],
-    removeSpellings: name ? [name] : [],
-  })
+  const edits = checkedHeaders({ set: name ? [{ name, value: [{ of: 'user' as const }] }] : [] })
   const secret = sources.secret(`${middleware.metadata!.namespace}/${options.required('secret')}`, 'Closed')
   const { id, hashes, remark } = passwordFile(secret, 'traefik')
   if (remark) sources.tell(middleware, new ValidationError(remark))

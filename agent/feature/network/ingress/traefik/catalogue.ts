@@ -116,7 +116,10 @@ export const middlewareCatalogue = byName([
   ),
   supported('compress.excludedContentTypes'),
   ignored(below('compress', 'minResponseBodyBytes encodings defaultEncoding')),
-  supported('retry.attempts', 'Up to 10 attempts to connect. Without this Middleware there are four.'),
+  supported(
+    'retry.attempts',
+    'Up to 10 [attempts](ingress.md#retries-and-cancellation). Without this Middleware there are four.',
+  ),
   ignored('retry.initialInterval retry.* circuitBreaker contentType errors grpcWeb'),
   closes('digestAuth passTLSClientCert encodedCharacters plugin'),
 ])

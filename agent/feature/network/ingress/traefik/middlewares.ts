@@ -42,20 +42,16 @@ const translators: Record<string, (options: Fields, context: MiddlewareContext) 
   },
 }
 
-/** What Traefik does before the first Middleware. Pods trust these headers, so the client must not choose them. */
-const firstStep: RequestPolicy = {
-  normalizesPath: true,
-  requestHeaders: [
-    {
-      remove: [
-        'x-replaced-path',
-        ...['prefix', 'uri', 'method', 'server', 'tls-client-cert', 'tls-client-cert-info'].map(
-          (name) => `x-forwarded-${name}`,
-        ),
-      ],
-    },
-  ],
-}
+/** Pods behind Traefik trust these headers, so the client must not choose them. */
+export const traefikHeaders: string[] = [
+  'x-replaced-path',
+  ...['prefix', 'uri', 'method', 'server', 'tls-client-cert', 'tls-client-cert-info'].map(
+    (name) => `x-forwarded-${name}`,
+  ),
+]
+
+/** What Traefik does before the first Middleware. */
+const firstStep: RequestPolicy = { normalizesPath: true, requestHeaders: [{ remove: traefikHeaders }] }
 
 export function tellIgnored(object: KubernetesObject, fields: string[], sources: Sources): void {
   if (fields.length > 0)

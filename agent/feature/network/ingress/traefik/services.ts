@@ -20,6 +20,15 @@ export function withHostHeader(target: Target): Target {
   return { ...target, to: { ...to, tls: { serverName, ...to.tls } }, treatment: { ...treatment, requestHeaders } }
 }
 
+/** Over TLS, Traefik offers HTTP/2 too. A port whose `appProtocol` is `https` keeps HTTP/1.1. */
+export function traefikProtocol(
+  { protocol, suggestsTls }: Upstream,
+  scheme?: 'http' | 'https' | 'h2c',
+): Upstream['protocol'] {
+  if (scheme && scheme !== 'https') return scheme
+  return suggestsTls || (scheme && protocol !== 'https') ? 'negotiated' : protocol
+}
+
 function stickyCookie(cookie: Fields, service: string): StickyCookie {
   const read = <T>(name: string, parse: (text: string) => T) =>
     cookie.text(name) ? parse(cookie.required(name)) : undefined
@@ -51,7 +60,7 @@ function upstreamOf(service: Fields, object: KubernetesObject, sources: Sources)
     ? stickyCookie(service.child('sticky').child('cookie'), name)
     : undefined
   const upstream = sources.upstream(object, key, port)
-  const protocol = scheme || (upstream.suggestsTls ? 'https' : upstream.protocol)
+  const protocol = traefikProtocol(upstream, scheme || undefined)
   return { ...upstream, protocol, sticky, hidesHost: service.flag('passHostHeader') === false }
 }
 
