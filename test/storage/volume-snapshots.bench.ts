@@ -71,9 +71,11 @@ async function withServers(
   use: (s1: Server, s2: Server, destination: string) => Promise<Figures>,
 ): Promise<Figures> {
   const lab = await Lab.forTest('snapshots')
+  const servers: Server[] = []
   try {
     const prepare = async (server: Server): Promise<void> => {
       server.disk = await SmallDisk.mount(server.dataDirectory, diskMb, ['-E', 'assume_storage_prezeroed=1'])
+      servers.push(server)
     }
     const equipment = { executable, images: ['busybox'], flags: ['--dht', 'none'], prepare }
     const [s1, s2] = [await lab.publicServer('s1', 1, equipment), await lab.publicServer('s2', 2, equipment)]
@@ -85,6 +87,13 @@ async function withServers(
     await s1.ask('volumes', 'definitions')
     return await use(s1, s2, destination)
   } finally {
+    for (const server of servers) {
+      // A power cut would mount the disk again.
+      const { disk } = server
+      server.disk = undefined
+      await server.powerOff()
+      await disk?.detach()
+    }
     await lab.close()
   }
 }
