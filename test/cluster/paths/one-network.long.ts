@@ -28,6 +28,8 @@ beforeAll(async () => {
   cluster.dht.replacePublicDht()
   ;({ server: first, uplink: router } = await cluster.add('plain', { images: [] }))
   ;({ server: remote, uplink: remoteRouter } = await cluster.add('port-changing', { images: [] }))
+  // A bridge otherwise takes the lowest address of its ports, so unplugging a server could make it look like another router.
+  await router.output(['ip', 'link', 'set', 'lan', 'address', '02:00:00:00:01:01'])
   second = await cluster.lab.networkServer('second', router, 1, 3, { images: [] })
   daemon = await Miniupnpd.install(router)
   await daemon.restart({ protocol: 'all' })
