@@ -58,7 +58,8 @@ test('no test of quick uses the built executable', () => {
 test('a change to the agent selects the tests of the executable, and not those of Raft', () => {
   const selection = affectedTests(['agent/main.ts'], tests, graph)
   const ofExecutable = tests.filter((file) => /^test\/(dashboard|executable|ingress|install|outside)\//.test(file))
-  expect(ofExecutable.filter((file) => !selection.has(file))).toEqual([])
+  // The ingress scenes run only the proxy.
+  expect(ofExecutable.filter((file) => !selection.has(file))).toEqual(['test/ingress/scenes.test.ts'])
   expect([...selection.keys()].filter((file) => file.startsWith('mesh/raft/'))).toEqual([])
 })
 

@@ -25,9 +25,10 @@ export function readOptional(path: string): string | undefined {
 export function chosenSysctls(root = '/'): Map<string, ChosenSysctl> {
   const chosen = new Map<string, ChosenSysctl>()
   const add = (name: string, value: string, source: string) => chosen.set(name.replaceAll('/', '.'), { value, source })
-  const commandLine = (readOptional(join(root, 'proc/cmdline')) ?? '').replace(/(?<=^| )panic=/, 'sysctl.kernel.panic=')
-  for (const [, name, value] of commandLine.matchAll(/(?<=^| )sysctl[./]([^=\s]+)=(\S*)/g))
-    add(name!, value!, "the kernel's command line")
+  for (const word of (readOptional(join(root, 'proc/cmdline')) ?? '').trim().split(' ')) {
+    const [name = '', value = ''] = word.replace(/^panic=/, 'sysctl.kernel.panic=').split('=')
+    if (/^sysctl[./]/.test(name)) add(name.slice('sysctl.'.length), value, "the kernel's command line")
+  }
   const found = dropIns.flatMap((directory) => globSync(`${directory}/*.conf`, { cwd: root }))
   const byName = new Map(found.map((file) => [file.split('/').at(-1)!, file]))
   for (const file of [...[...byName.keys()].sort().map((name) => byName.get(name)!), ...lastFiles]) {

@@ -16,8 +16,7 @@ export const nodePressure = defineWarning(
     signals: (condition) => (condition === 'DiskPressure' ? 'disk-full' : undefined),
     summary:
       'The node has been low on disk space, memory or process IDs in the last five minutes, so it may evict and refuse pods.',
-    remedy:
-      'Free that resource. The node accepts pods again five minutes later, or after one minute if its disk has twice the eviction threshold free.',
+    remedy: 'Free that resource. The node accepts pods again within five minutes.',
   },
   (condition: PressureCondition) => ({
     subject: condition,

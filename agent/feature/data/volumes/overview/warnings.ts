@@ -322,7 +322,7 @@ export const volumeImageOrphaned = defineWarning(
   (name: string, node: string, epoch: number, pvc?: string) => ({
     subject: name,
     text: `the volume image ${name} on ${node} is orphaned${pvc ? `, and may have the newest data of the PVC ${pvc}` : ''}`,
-    remedy: `${pvc ? `unless skein volumes list shows this image with an epoch above ${epoch} on another node, read it with skein volumes clone ${pvc} --from-orphan ${name} --to ${pvc.split('/')[1]}-recovered --node ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
+    remedy: `${pvc ? `prefer another node's image with an epoch above ${epoch}: see skein volumes list. Otherwise read it with skein volumes clone ${pvc} --from-orphan ${name} --to ${pvc.split('/')[1]}-recovered --node ${node}; ` : ''}if you do not need its data, run skein volumes purge ${name} --orphan --node ${node}`,
   }),
 )
 
